@@ -355,7 +355,7 @@ public final class Dockerd implements AutoCloseable {
     }
 
     /** When it was forced, told to leave, or restarted by way of {@link #restartSetting}. */
-    public List<Instant> upheavals() {
+    public List<Instant> disruptiveActions() {
         Stream<Instant> calls = runs.stream()
                 .flatMap(run -> run.lines().stream())
                 .filter(line -> FORCE.matcher(line.text()).find()

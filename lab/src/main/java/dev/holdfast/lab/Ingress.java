@@ -80,10 +80,10 @@ public final class Ingress {
             Instant forced = Instant.now();
             agentOf(survivor).process().awaitLine("quorum healed", LIMIT);
             awaitAnswers("the Swarm is healed", List.of(survivor), forced);
-            Instant mended = Instant.now();
-            lost.forEach(engine -> engine.host().link().mend());
-            cluster.awaitWhole(LIMIT);
-            awaitAnswers("the two are back", managers, mended);
+            Instant restored = Instant.now();
+            lost.forEach(engine -> engine.host().link().restore());
+            cluster.awaitAllManagers(LIMIT);
+            awaitAnswers("the two are back", managers, restored);
             PageReader.Outage outage = client.without(cut, Instant.now());
             System.out.printf(
                     "Through the virtual IP a client went without the page for %d s of %d s, at the longest %d s.%n",

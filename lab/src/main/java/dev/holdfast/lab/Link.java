@@ -35,7 +35,7 @@ public final class Link {
      *
      * @return a time at which no frame passed yet
      */
-    public Instant mend() {
+    public Instant restore() {
         Instant before = Instant.now();
         Command.run(setState(FORWARDING)).orThrow();
         return before;
@@ -79,8 +79,8 @@ public final class Link {
         return String.join(" ", setState(DISABLED));
     }
 
-    /** The command line that {@link #mend()} runs, for people. */
-    public String mendCommand() {
+    /** The command line that {@link #restore()} runs, for people. */
+    public String restoreCommand() {
         return String.join(" ", setState(FORWARDING));
     }
 

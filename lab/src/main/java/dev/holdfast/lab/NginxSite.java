@@ -5,7 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The nginx example on two managers and a worker, a client of it, and what can happen to it. */
+/** The nginx example on two managers and a worker, a client of it, and what can injectEvent to it. */
 public final class NginxSite {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
@@ -61,16 +61,16 @@ public final class NginxSite {
 
     /** Replaces each task, one after the other. */
     public ShortRequests.Tally update() {
-        List<String> old = awaitWhole();
+        List<String> old = awaitAllManagers();
         return client.during(() -> {
             manager.docker("service", "update", "--detach", "--no-resolve-image", "--force", Examples.NGINX);
-            Await.until("new tasks", LIMIT, () -> Collections.disjoint(old, awaitWhole()));
+            Await.until("new tasks", LIMIT, () -> Collections.disjoint(old, awaitAllManagers()));
         });
     }
 
     /** Drains the node that serves, and makes it active again. */
     public ShortRequests.Tally drain() {
-        awaitWhole();
+        awaitAllManagers();
         return client.during(() -> {
             Dockerd drained = holder();
             manager.docker(
@@ -81,26 +81,26 @@ public final class NginxSite {
                     () -> drained.get("/containers/json").isEmpty());
             manager.docker(
                     "node", "update", "--availability", "active", drained.host().name());
-            awaitWhole();
+            awaitAllManagers();
         });
     }
 
     /** Stops and starts each host in turn, in systemd's order: the VRRP program stops before Docker. */
     public ShortRequests.Tally reboot(Consumer<Host> stop, Consumer<Host> start) {
-        awaitWhole();
+        awaitAllManagers();
         return client.during(() -> engines().forEach(engine -> {
             stop.accept(engine.host());
             engine.stop();
             engine.relaunch(cluster.lab());
             start.accept(engine.host());
-            cluster.awaitWhole(LIMIT);
-            awaitWhole();
+            cluster.awaitAllManagers(LIMIT);
+            awaitAllManagers();
         }));
     }
 
     /** Cuts off a manager that does not serve. */
     public void loseQuorum() {
-        awaitWhole();
+        awaitAllManagers();
         List<Dockerd> managers = holder().equals(manager)
                 ? cluster.managers()
                 : cluster.managers().reversed();
@@ -116,7 +116,7 @@ public final class NginxSite {
     }
 
     /** {@return the containers, once each host has a healthy one} */
-    public List<String> awaitWhole() {
+    public List<String> awaitAllManagers() {
         return engines().stream().map(Examples::awaitHealthy).toList();
     }
 }

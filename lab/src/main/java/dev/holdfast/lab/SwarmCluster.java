@@ -152,7 +152,7 @@ public final class SwarmCluster {
      *
      * @throws LabException saying how far it came, if they are not in time
      */
-    public Dockerd awaitWhole(Duration limit) {
+    public Dockerd awaitAllManagers(Duration limit) {
         try {
             return Await.value(
                     "all managers to follow one leader",

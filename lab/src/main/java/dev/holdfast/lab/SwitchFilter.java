@@ -37,22 +37,22 @@ public final class SwitchFilter {
     }
 
     /** What the host sends reaches nobody; it hears all that the others say. */
-    public void mute(Host host) {
+    public void dropOutgoing(Host host) {
         replace(Set.of("iifname \"%s\" drop".formatted(host.link().port())));
     }
 
     /** What the host sends reaches everybody but these; it hears all that they say. */
-    public void mute(Host host, List<Host> towards) {
+    public void dropOutgoing(Host host, List<Host> towards) {
         replace(towards.stream().map(to -> drop(host, to)).collect(Collectors.toSet()));
     }
 
     /** The host hears nobody; what it says reaches all others. */
-    public void deafen(Host host) {
+    public void dropIncoming(Host host) {
         replace(Set.of("oifname \"%s\" drop".formatted(host.link().port())));
     }
 
     /** Passes everything on again. */
-    public void mend() {
+    public void restore() {
         replace(Set.of());
     }
 

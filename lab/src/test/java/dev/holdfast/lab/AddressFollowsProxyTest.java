@@ -50,7 +50,7 @@ class AddressFollowsProxyTest {
         assertThat(agents.getFirst().cluster().toString())
                 .doesNotContain(
                         "weight-too-small",
-                        "ports-silent",
+                        "ports-unreachable",
                         "address-claimed-twice",
                         "nobody-takes-over",
                         "port-not-at-vip");

@@ -1,15 +1,15 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Rivals.SOON;
-import static dev.holdfast.lab.Rivals.VIP_4;
-import static dev.holdfast.lab.Rivals.VIP_6;
-import static dev.holdfast.lab.Rivals.awaitSaid;
-import static dev.holdfast.lab.Rivals.printed;
+import static dev.holdfast.lab.RouterPair.SOON;
+import static dev.holdfast.lab.RouterPair.VIP_4;
+import static dev.holdfast.lab.RouterPair.VIP_6;
+import static dev.holdfast.lab.RouterPair.awaitLogged;
+import static dev.holdfast.lab.RouterPair.printed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.lab.Rivals.Program;
-import dev.holdfast.lab.Rivals.Rival;
+import dev.holdfast.lab.RouterPair.Program;
+import dev.holdfast.lab.RouterPair.Rival;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -31,9 +31,9 @@ class AddressesTest {
     @Test
     void nothingIsLeftOfAKilledMasterAfterFourSecondsAtOneAdvertASecond(Lab lab) {
         Host a = lab.host("a");
-        List<VipWatch> watches = Rivals.VIPS.stream().map(lab::watch).toList();
-        AgentProcess agent = AgentProcess.start(a, Rivals.holdfast(a, 200, Duration.ofSeconds(1)));
-        Rivals.VIPS.forEach(vip -> lab.awaitSoleHolder(a, vip, SOON));
+        List<VipWatch> watches = RouterPair.VIPS.stream().map(lab::watch).toList();
+        AgentProcess agent = AgentProcess.start(a, RouterPair.holdfast(a, 200, Duration.ofSeconds(1)));
+        RouterPair.VIPS.forEach(vip -> lab.awaitSoleHolder(a, vip, SOON));
         // Long enough for an address that nobody renews to be gone.
         double sent = agent.metric("holdfast_vrrp_adverts_sent_total", "vrrp_instance", "VI_4");
         Await.until(
@@ -55,28 +55,28 @@ class AddressesTest {
             assertThat(watch.holdings().getLast().to().orElseThrow())
                     .isBetween(alive.plusSeconds(1), dead.plusMillis(4_500));
         }
-        assertThat(a.addresses()).doesNotContainAnyElementsOf(Rivals.VIPS);
+        assertThat(a.addresses()).doesNotContainAnyElementsOf(RouterPair.VIPS);
     }
 
     @Test
     void twoMastersThatDoNotHearEachOtherSayWhoTheOtherIsAndWhatToDo(Lab lab) {
-        Rivals rivals = Rivals.start(lab, Program.HOLDFAST, Program.HOLDFAST);
-        List<Rival> both = List.of(rivals.first(), rivals.second());
-        int firstSaid = printed(rivals.first());
-        int secondSaid = printed(rivals.second());
+        RouterPair routers = RouterPair.start(lab, Program.HOLDFAST, Program.HOLDFAST);
+        List<Rival> both = List.of(routers.first(), routers.second());
+        int firstSaid = printed(routers.first());
+        int secondSaid = printed(routers.second());
         for (Rival rival : both) {
             assertThat(conflicts(rival)).isEmpty();
             Firewall.drop(rival.host(), Firewall.Way.INPUT);
         }
-        rivals.awaitHolders(rivals.both());
+        routers.awaitHolders(routers.both());
         for (Rival rival : both) {
-            Rival other = rival == rivals.first() ? rivals.second() : rivals.first();
+            Rival other = rival == routers.first() ? routers.second() : routers.first();
             String mac = other.host().mac();
-            int said = rival == rivals.first() ? firstSaid : secondSaid;
+            int said = rival == routers.first() ? firstSaid : secondSaid;
             String advice = " is also held by " + mac
                     + " while this host is MASTER; look for a firewall that drops IP protocol 112 \\(VRRP\\)";
-            awaitSaid(rival, said, "WARN +\\(VI_4\\) vip conflict: 10\\.77\\.0\\.100" + advice);
-            awaitSaid(rival, said, "WARN +\\(VI_6\\) vip conflict: fd00:77::100" + advice);
+            awaitLogged(rival, said, "WARN +\\(VI_4\\) vip conflict: 10\\.77\\.0\\.100" + advice);
+            awaitLogged(rival, said, "WARN +\\(VI_6\\) vip conflict: fd00:77::100" + advice);
             // The agent caches its pages for up to half a second.
             Await.untilEqual(
                     "the conflicts in the status", SOON, () -> conflicts(rival).size(), 2);
@@ -94,12 +94,12 @@ class AddressesTest {
                     .isOne();
         }
 
-        Instant mended = Instant.now();
+        Instant restored = Instant.now();
         both.forEach(rival -> Firewall.open(rival.host()));
-        rivals.assertPeaceSince(mended);
-        awaitSaid(rivals.second(), secondSaid, "\\(VI_4\\) vip conflict is over");
-        awaitSaid(rivals.first(), firstSaid, "\\(VI_4\\) vip conflict is over");
-        awaitSaid(rivals.first(), firstSaid, "\\(VI_6\\) vip conflict is over");
+        routers.assertStableSince(restored);
+        awaitLogged(routers.second(), secondSaid, "\\(VI_4\\) vip conflict is over");
+        awaitLogged(routers.first(), firstSaid, "\\(VI_4\\) vip conflict is over");
+        awaitLogged(routers.first(), firstSaid, "\\(VI_6\\) vip conflict is over");
         for (Rival rival : both) {
             Await.untilEqual("the conflicts in the status", SOON, () -> conflicts(rival), List.of());
             Await.untilEqual(
@@ -108,7 +108,7 @@ class AddressesTest {
                     () -> rival.agent().metric("holdfast_vrrp_vip_conflict"),
                     0.0);
         }
-        rivals.leave();
+        routers.leave();
     }
 
     private static List<JsonNode> conflicts(Rival rival) {
@@ -122,8 +122,8 @@ class AddressesTest {
 
     @Test
     void whoeverRemovesAnAddressAgainAndAgainIsNamedAndDoesNotGetItsWay(Lab lab) throws IOException {
-        Rivals rivals = Rivals.start(lab, Program.HOLDFAST, Program.HOLDFAST);
-        Rival owner = rivals.first();
+        RouterPair routers = RouterPair.start(lab, Program.HOLDFAST, Program.HOLDFAST);
+        Rival owner = routers.first();
         Host host = owner.host();
         // A program that goes on running, as a network service does: ip with commands from a FIFO.
         Path commands = host.folder().resolve("commands");
@@ -142,20 +142,20 @@ class AddressesTest {
                 Await.until(
                         "the address to be put back",
                         SOON,
-                        () -> rivals.holdings(VIP_4).size() > round + 1 && host.holds(VIP_4));
+                        () -> routers.holdings(VIP_4).size() > round + 1 && host.holds(VIP_4));
             }
-            awaitSaid(
+            awaitLogged(
                     owner,
                     said,
                     "\\(VI_4\\) 10\\.77\\.0\\.100/24 vanished from eth0 while MASTER, removed by ip \\(process "
                             + remover.pid() + "\\); put back$");
-            awaitSaid(owner, said, "it keeps vanishing, put back once a second");
+            awaitLogged(owner, said, "it keeps vanishing, put back once a second");
         }
-        rivals.assertUnmovedSince(struck, Duration.ofMillis(1_500));
-        rivals.awaitHolders(Set.of(owner));
+        routers.assertUnmovedSince(struck, Duration.ofMillis(1_500));
+        routers.awaitHolders(Set.of(owner));
         assertThat(owner.agent().metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_4", "to", "MASTER"))
                 .isEqualTo(elections);
-        rivals.assertPeaceSince(struck);
-        rivals.leave();
+        routers.assertStableSince(struck);
+        routers.leave();
     }
 }

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  * The agent that heals is killed at some step of it, and started again. Needs proxies between agents and engines. The engine
  * is forced once in all, whatever the agent still knew.
  */
-enum AgentKilled implements SwarmTrial.Story {
+enum AgentKilled implements SwarmTrial.Scenario {
     /** It has taken the address, and waits for the hold. */
     HOLDING("agent killed while it waits") {
         @Override
@@ -28,7 +28,7 @@ enum AgentKilled implements SwarmTrial.Story {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
             Stop stop = new Stop(true, Call::isForce);
-            trial.proxy(survivor).meddle(stop);
+            trial.proxy(survivor).tamper(stop);
             stop.await();
         }
     },
@@ -44,7 +44,7 @@ enum AgentKilled implements SwarmTrial.Story {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
             Stop stop = new Stop(false, Call::isForce);
-            trial.proxy(survivor).meddle(stop);
+            trial.proxy(survivor).tamper(stop);
             stop.await();
         }
     },
@@ -55,7 +55,7 @@ enum AgentKilled implements SwarmTrial.Story {
             // The engine's log has the call before the proxy has its answer; the next question of the agent comes
             // after.
             Stop stop = new Stop(true, call -> !call.isForce() && survivor.forceCalls() == 1);
-            trial.proxy(survivor).meddle(stop);
+            trial.proxy(survivor).tamper(stop);
             stop.await();
         }
     };
@@ -123,20 +123,20 @@ enum AgentKilled implements SwarmTrial.Story {
         lost.forEach(engine -> engine.host().link().cut());
         awaitStep(trial, survivor);
         trial.agent(survivor).close();
-        trial.proxy(survivor).meddle(Meddler.NONE);
+        trial.proxy(survivor).tamper(Meddler.NONE);
         Instant restarted = Instant.now();
         trial.agent(survivor).restart();
         SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
         trial.agent(survivor).awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
         trial.took("leads again", restarted);
         trial.assertKept(survivor);
-        trial.giveForcesTheirTime();
+        trial.waitOutHold();
         assertThat(trial.cluster().forceCalls())
                 .as("force calls that engines received")
                 .isOne();
-        Instant mended = Instant.now();
-        lost.forEach(engine -> engine.host().link().mend());
-        trial.assertWholeAgain(mended);
+        Instant restored = Instant.now();
+        lost.forEach(engine -> engine.host().link().restore());
+        trial.assertRecovered(restored);
         assertThat(trial.cluster().forceCalls())
                 .as("force calls that engines received")
                 .isOne();

@@ -130,7 +130,7 @@ class AlertsTest {
         ntfy.host().link().cut();
         a.restart();
         Await.until("a failed attempt", SOON, () -> b.cluster().toString().contains("alerts-failing"));
-        ntfy.host().link().mend();
+        ntfy.host().link().restore();
         ntfy.await("resolved", 1);
         Await.holdsFor("no second message", QUIET, () -> {
             assertThat(ntfy.messages("problem")).hasSize(1);

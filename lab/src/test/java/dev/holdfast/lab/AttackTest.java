@@ -97,7 +97,7 @@ class AttackTest {
             case ARP -> stranger.arpFlood(Router.VIP);
             case ADVERTS ->
                 stranger.advertFlood(
-                        StrangerTest.advert(stranger.host(), scene.instance(), 254),
+                        UnauthenticatedDeviceTest.advert(stranger.host(), scene.instance(), 254),
                         ClusterSecret.parse(SECRET).advertKeyId());
             case SILENT -> scene.connections(new byte[0]);
             case HALF -> scene.connections(Attacker.hello());
@@ -129,7 +129,7 @@ class AttackTest {
 
     @Test
     void whateverAStrangerDoesCostsNoAdvertAndNoAgentItsPlace(Lab lab) {
-        attack(lab, EnumSet.allOf(Attack.class), false).isBearable(GAP_BESIDE_OTHERS);
+        attack(lab, EnumSet.allOf(Attack.class), false).isAcceptable(GAP_BESIDE_OTHERS);
     }
 
     private static Stream<Set<Attack>> eachAndAll() {
@@ -140,16 +140,16 @@ class AttackTest {
     @ParameterizedTest
     @MethodSource("eachAndAll")
     void oneAfterTheOtherAndAllTogether(Set<Attack> attacks, Lab lab) throws IOException {
-        Toll toll = attack(lab, attacks, true);
+        AttackCost cost = attack(lab, attacks, true);
         String name = attacks.size() == 1 ? attacks.iterator().next().what : "all of these together";
         String table = System.getProperty("holdfast.attack.table", "");
         if (!table.isEmpty()) {
-            Files.writeString(Path.of(table), toll.row(name), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            Files.writeString(Path.of(table), cost.row(name), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         }
-        toll.isBearable(GAP_ALONE);
+        cost.isAcceptable(GAP_ALONE);
     }
 
-    private static Toll attack(Lab lab, Set<Attack> attacks, boolean alone) {
+    private static AttackCost attack(Lab lab, Set<Attack> attacks, boolean alone) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host stranger = lab.host("stranger");
@@ -159,14 +159,14 @@ class AttackTest {
         lab.awaitSoleHolder(a, Router.VIP, SOON);
         awaitConnected(agent, other);
         int lines = other.process().lines().size();
-        Toll toll;
+        AttackCost cost;
         try (Attacker first = new Attacker(stranger, alone);
                 Attacker second = new Attacker(b, alone);
                 Attacker third = new Attacker(a, alone)) {
             Scene scene =
                     new Scene(agent, other, first, second, third, agent.status().at("/instances/0"));
             attacks.forEach(attack -> begin(attack, scene));
-            toll = Toll.of(lab, agent, LENGTH);
+            cost = AttackCost.of(lab, agent, LENGTH);
             assertThat(other.process().linesFrom(lines))
                     .noneMatch(line -> line.text().contains("Entering MASTER"));
             assertThat(lab.holders(Router.VIP)).containsExactly(a);
@@ -174,8 +174,8 @@ class AttackTest {
             other.restart();
             long up = System.nanoTime();
             awaitConnected(agent, other);
-            toll = toll.withReturn(Duration.ofNanos(System.nanoTime() - up));
-            System.out.println(attacks + ": " + toll);
+            cost = cost.withReturn(Duration.ofNanos(System.nanoTime() - up));
+            System.out.println(attacks + ": " + cost);
         }
         if (attacks.contains(Attack.ADVERTS)) {
             Await.until(
@@ -187,7 +187,7 @@ class AttackTest {
         Command.run("rm", "-rf", a.folder().resolve("holdfast.conf").toString()).orThrow();
         agent.reload(config(a, 200, known));
         assertThat(agent.log()).contains("Configuration reloaded");
-        return toll;
+        return cost;
     }
 
     private static void awaitConnected(AgentProcess... agents) {

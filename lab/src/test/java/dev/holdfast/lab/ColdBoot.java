@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.List;
 
 /** All hosts lost power, and come back. */
-enum ColdBoot implements SwarmTrial.Story {
+enum ColdBoot implements SwarmTrial.Scenario {
     /** All at the same time: they elect. */
     TOGETHER("cold boot, all at once") {
         @Override
@@ -52,7 +52,7 @@ enum ColdBoot implements SwarmTrial.Story {
             SwarmCluster.awaitLeader(List.of(only), trial.bootLimit());
             trial.took("healed", on);
             trial.assertKept(only);
-            trial.giveForcesTheirTime();
+            trial.waitOutHold();
             trial.assertForces(1);
         }
     };
@@ -74,8 +74,8 @@ enum ColdBoot implements SwarmTrial.Story {
     }
 
     private static void whole(SwarmTrial trial, Instant since, long forces) {
-        trial.assertWholeAgain(since);
-        trial.giveForcesTheirTime();
+        trial.assertRecovered(since);
+        trial.waitOutHold();
         trial.assertForces(forces);
     }
 }

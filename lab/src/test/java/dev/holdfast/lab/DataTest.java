@@ -56,9 +56,9 @@ class DataTest {
             survivor.docker((command + " -d --no-resolve-image").split(" ", -1));
             Await.until("cache to start", SwarmTrial.RAFT, () -> runs(survivor, "cache"));
 
-            trial.manager(2).host().link().mend();
+            trial.manager(2).host().link().restore();
             trial.agent(trial.manager(2)).restart();
-            trial.cluster().awaitWhole(SwarmTrial.REUNION);
+            trial.cluster().awaitAllManagers(SwarmTrial.REUNION);
             Await.until("db to run at home", SwarmTrial.RAFT, () -> runs(trial.manager(2), "db"));
             Await.until(
                     "its pin to go",

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** What {@code holdfast doctor} finds on real hosts, and that the commands it prints mend it. */
+/** What {@code holdfast doctor} finds on real hosts, and that the commands it prints restore it. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 @Order(3)
@@ -65,7 +65,7 @@ class DoctorTest {
     }
 
     /** Has the finding, runs the command below it, and is healthy then. */
-    private static void findsAndMends(Host host, Path config, String finding) {
+    private static void findsAndFixes(Host host, Path config, String finding) {
         Command.Output output = doctor(host, config);
         assertThat(findings(output)).as("%s%s", output.out(), output.err()).containsOnly(finding);
         assertThat(output.exit()).isEqualTo(1);
@@ -96,15 +96,18 @@ class DoctorTest {
         Path config = a.write("holdfast.conf", config(a, 100, more));
 
         a.exec("chmod", "-x", script.toString());
-        findsAndMends(a, config, "script-not-executable");
+        Command.Output notExecutable = doctor(a, config);
+assertThat(findings(notExecutable)).containsOnly("configuration");
+assertThat(notExecutable.out()).contains("chmod +x " + script);
+a.exec("chmod", "+x", script.toString());
         a.exec("ip", "link", "set", "eth0", "down");
-        findsAndMends(a, config, "interface-down");
+        findsAndFixes(a, config, "interface-down");
 
         // Somebody else's virtual router with the same id.
         String stranger = config(b, 100, "").replace(Router.VIP, "10.77.0.200");
         AgentProcess other = AgentProcess.start(b, stranger);
         other.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
-        findsAndMends(a, config, "vrid-in-use");
+        findsAndFixes(a, config, "vrid-in-use");
     }
 
     /** Multicast and unicast in both families, and the Swarm's ports. */
@@ -145,7 +148,7 @@ class DoctorTest {
                 .filter(line -> line.contains("do not reach")
                         || line.startsWith("not measured")
                         || line.endsWith("[host-not-joined]")
-                        || line.endsWith("[host-silent]"))
+                        || line.endsWith("[host-unreachable]"))
                 .map(line -> line.replaceAll("^error: [^(]*(?=\\()| \\[.*]$", ""))
                 .sorted()
                 .toList();

@@ -83,7 +83,7 @@ final class EngineProxy implements AutoCloseable {
     }
 
     /** Has somebody come between from the next call on. */
-    void meddle(Meddler with) {
+    void tamper(Meddler with) {
         meddler = with;
     }
 

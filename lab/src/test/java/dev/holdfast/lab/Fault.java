@@ -1,14 +1,14 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Rivals.VIP_4;
-import static dev.holdfast.lab.Rivals.VIP_6;
-import static dev.holdfast.lab.Rivals.awaitSaid;
-import static dev.holdfast.lab.Rivals.printed;
+import static dev.holdfast.lab.RouterPair.VIP_4;
+import static dev.holdfast.lab.RouterPair.VIP_6;
+import static dev.holdfast.lab.RouterPair.awaitLogged;
+import static dev.holdfast.lab.RouterPair.printed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.AgentProcess.Surroundings;
-import dev.holdfast.lab.Rivals.Program;
-import dev.holdfast.lab.Rivals.Rival;
+import dev.holdfast.lab.RouterPair.Program;
+import dev.holdfast.lab.RouterPair.Rival;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Set;
@@ -17,186 +17,186 @@ import java.util.Set;
 enum Fault {
     KILLED {
         @Override
-        Instant suffer(Rivals rivals) {
-            int said = printed(rivals.second());
-            rivals.first().process().kill();
-            rivals.awaitHolders(Set.of(rivals.second()));
-            awaitSaid(rivals.second(), said, "\\(VI_4\\) Entering MASTER STATE.*10\\.77\\.0\\.11 was last heard");
-            awaitSaid(rivals.second(), said, "\\(VI_6\\) Entering MASTER STATE.*fe80::\\S+ was last heard");
-            Instant mended = Instant.now();
-            rivals.first().agent().restart();
-            return mended;
+        Instant inject(RouterPair routers) {
+            int said = printed(routers.second());
+            routers.first().process().kill();
+            routers.awaitHolders(Set.of(routers.second()));
+            awaitLogged(routers.second(), said, "\\(VI_4\\) Entering MASTER STATE.*10\\.77\\.0\\.11 was last heard");
+            awaitLogged(routers.second(), said, "\\(VI_6\\) Entering MASTER STATE.*fe80::\\S+ was last heard");
+            Instant restored = Instant.now();
+            routers.first().agent().restart();
+            return restored;
         }
     },
     STOPPED_FOR_10_S {
         @Override
-        Instant suffer(Rivals rivals) {
-            Rival first = rivals.first();
+        Instant inject(RouterPair routers) {
+            Rival first = routers.first();
             int firstSaid = printed(first);
-            int secondSaid = printed(rivals.second());
+            int secondSaid = printed(routers.second());
             first.process().signalAll("STOP");
             // What keepalived has put there stays; Holdfast's addresses expire.
-            Set<Rival> holders = first.isHoldfast() ? Set.of(rivals.second()) : rivals.both();
-            rivals.awaitHolders(holders);
-            rivals.assertHeldBy(holders, Duration.ofSeconds(10));
+            Set<Rival> holders = first.isHoldfast() ? Set.of(routers.second()) : routers.both();
+            routers.awaitHolders(holders);
+            routers.assertHeldBy(holders, Duration.ofSeconds(10));
             if (!first.isHoldfast()) {
-                awaitSaid(rivals.second(), secondSaid, conflictWith(first));
+                awaitLogged(routers.second(), secondSaid, conflictWith(first));
             }
-            Instant mended = Instant.now();
+            Instant restored = Instant.now();
             first.process().signalAll("CONT");
             if (first.isHoldfast()) {
-                awaitSaid(first, firstSaid, "\\(VI_4\\) Entering BACKUP STATE: this host slept");
-                awaitSaid(first, firstSaid, "\\(VI_6\\) Entering BACKUP STATE: this host slept");
+                awaitLogged(first, firstSaid, "\\(VI_4\\) Entering BACKUP STATE: this host slept");
+                awaitLogged(first, firstSaid, "\\(VI_6\\) Entering BACKUP STATE: this host slept");
             }
-            return mended;
+            return restored;
         }
     },
     CABLE_PULLED {
         @Override
-        Instant suffer(Rivals rivals) {
-            return unplugAndPlug(rivals);
+        Instant inject(RouterPair routers) {
+            return unplugAndPlug(routers);
         }
     },
     INTERFACE_DOWN {
         @Override
-        Instant suffer(Rivals rivals) {
-            int said = printed(rivals.first());
-            Host host = rivals.first().host();
+        Instant inject(RouterPair routers) {
+            int said = printed(routers.first());
+            Host host = routers.first().host();
             host.exec("ip", "link", "set", "eth0", "down");
-            rivals.awaitHolders(Set.of(rivals.second()));
-            awaitSaid(rivals.first(), said, "\\(VI_4\\) Entering FAULT STATE.*interface eth0 is down");
-            awaitSaid(rivals.first(), said, "\\(VI_6\\) Entering FAULT STATE.*interface eth0 is down");
-            Instant mended = Instant.now();
+            routers.awaitHolders(Set.of(routers.second()));
+            awaitLogged(routers.first(), said, "\\(VI_4\\) Entering FAULT STATE.*interface eth0 is down");
+            awaitLogged(routers.first(), said, "\\(VI_6\\) Entering FAULT STATE.*interface eth0 is down");
+            Instant restored = Instant.now();
             host.exec("ip", "link", "set", "eth0", "up");
-            return mended;
+            return restored;
         }
     },
     SILENTLY_CUT_OFF {
         @Override
-        Instant suffer(Rivals rivals) {
-            Rival second = rivals.second();
+        Instant inject(RouterPair routers) {
+            Rival second = routers.second();
             int said = printed(second);
-            rivals.first().host().link().cut();
+            routers.first().host().link().cut();
             // The first cannot know.
-            rivals.awaitHolders(rivals.both());
-            Instant mended = rivals.first().host().link().mend();
+            routers.awaitHolders(routers.both());
+            Instant restored = routers.first().host().link().restore();
             if (second.isHoldfast()) {
-                awaitSaid(second, said, "\\(VI_4\\) Entering MASTER STATE.*10\\.77\\.0\\.11 was last heard");
-                awaitSaid(second, said, "\\(VI_4\\) Entering BACKUP STATE.*10\\.77\\.0\\.11 has priority 200");
-                awaitSaid(second, said, "\\(VI_6\\) Entering BACKUP STATE.*fe80::\\S+ has priority 200");
+                awaitLogged(second, said, "\\(VI_4\\) Entering MASTER STATE.*10\\.77\\.0\\.11 was last heard");
+                awaitLogged(second, said, "\\(VI_4\\) Entering BACKUP STATE.*10\\.77\\.0\\.11 has priority 200");
+                awaitLogged(second, said, "\\(VI_6\\) Entering BACKUP STATE.*fe80::\\S+ has priority 200");
             }
-            return mended;
+            return restored;
         }
     },
     /** The second does not hear the first, but the first hears the second. */
     ADVERTS_LOST_ON_THE_WAY {
         @Override
-        Instant suffer(Rivals rivals) {
-            int firstSaid = printed(rivals.first());
-            int secondSaid = printed(rivals.second());
-            Firewall.drop(rivals.second().host(), Firewall.Way.INPUT);
-            rivals.awaitHolders(rivals.both());
-            if (rivals.first().isHoldfast()) {
-                awaitSaid(rivals.first(), firstSaid, conflictWith(rivals.second()));
+        Instant inject(RouterPair routers) {
+            int firstSaid = printed(routers.first());
+            int secondSaid = printed(routers.second());
+            Firewall.drop(routers.second().host(), Firewall.Way.INPUT);
+            routers.awaitHolders(routers.both());
+            if (routers.first().isHoldfast()) {
+                awaitLogged(routers.first(), firstSaid, conflictWith(routers.second()));
             }
-            if (rivals.second().isHoldfast()) {
-                awaitSaid(rivals.second(), secondSaid, conflictWith(rivals.first()));
+            if (routers.second().isHoldfast()) {
+                awaitLogged(routers.second(), secondSaid, conflictWith(routers.first()));
             }
-            Instant mended = Instant.now();
-            Firewall.open(rivals.second().host());
-            return mended;
+            Instant restored = Instant.now();
+            Firewall.open(routers.second().host());
+            return restored;
         }
     },
     /** The first's own firewall keeps it from speaking. */
     ADVERTS_REFUSED_BY_OWN_FIREWALL {
         @Override
-        Instant suffer(Rivals rivals) {
-            int said = printed(rivals.first());
-            Firewall.drop(rivals.first().host(), Firewall.Way.OUTPUT);
+        Instant inject(RouterPair routers) {
+            int said = printed(routers.first());
+            Firewall.drop(routers.first().host(), Firewall.Way.OUTPUT);
             // It gives way to the one that is heard.
-            rivals.awaitHolders(Set.of(rivals.second()));
-            for (String instance : Rivals.INSTANCES) {
-                awaitSaid(
-                        rivals.first(),
+            routers.awaitHolders(Set.of(routers.second()));
+            for (String instance : RouterPair.INSTANCES) {
+                awaitLogged(
+                        routers.first(),
                         said,
                         "\\(%s\\) an advertisement could not be sent on eth0: EPERM.*packet filter"
                                 .formatted(instance));
             }
-            Instant mended = Instant.now();
-            Firewall.open(rivals.first().host());
-            return mended;
+            Instant restored = Instant.now();
+            Firewall.open(routers.first().host());
+            return restored;
         }
     },
     /** The first hears nobody; a MASTER need not. */
     DEAF_OWNER {
         @Override
-        Instant suffer(Rivals rivals) {
+        Instant inject(RouterPair routers) {
             Instant struck = Instant.now();
-            Firewall.drop(rivals.first().host(), Firewall.Way.INPUT);
-            rivals.assertPeaceSince(struck);
-            Firewall.open(rivals.first().host());
-            rivals.assertUnmovedSince(struck, Duration.ZERO);
+            Firewall.drop(routers.first().host(), Firewall.Way.INPUT);
+            routers.assertStableSince(struck);
+            Firewall.open(routers.first().host());
+            routers.assertUnmovedSince(struck, Duration.ZERO);
             return struck;
         }
     },
     INTERFACE_MADE_ANEW {
         @Override
-        Instant suffer(Rivals rivals) {
-            int said = printed(rivals.first());
-            Host host = rivals.first().host();
+        Instant inject(RouterPair routers) {
+            int said = printed(routers.first());
+            Host host = routers.first().host();
             host.link().remove();
-            rivals.awaitHolders(Set.of(rivals.second()));
-            awaitSaid(rivals.first(), said, "\\(VI_4\\) .*interface eth0 does not exist");
-            awaitSaid(rivals.first(), said, "\\(VI_6\\) .*interface eth0 does not exist");
-            Instant mended = Instant.now();
+            routers.awaitHolders(Set.of(routers.second()));
+            awaitLogged(routers.first(), said, "\\(VI_4\\) .*interface eth0 does not exist");
+            awaitLogged(routers.first(), said, "\\(VI_6\\) .*interface eth0 does not exist");
+            Instant restored = Instant.now();
             host.restoreLink();
-            return mended;
+            return restored;
         }
     },
     ADDRESSES_REMOVED_BY_HAND {
         @Override
-        Instant suffer(Rivals rivals) {
-            int said = printed(rivals.first());
+        Instant inject(RouterPair routers) {
+            int said = printed(routers.first());
             Instant struck = Instant.now();
-            Host host = rivals.first().host();
+            Host host = routers.first().host();
             host.exec("ip", "addr", "del", VIP_4 + "/24", "dev", "eth0");
             host.exec("ip", "addr", "del", VIP_6 + "/64", "dev", "eth0");
-            awaitSaid(
-                    rivals.first(),
+            awaitLogged(
+                    routers.first(),
                     said,
                     "10\\.77\\.0\\.100/24 vanished from eth0 while MASTER, removed by (ip \\(process \\d+\\)|process \\d+, which has ended); put back");
-            awaitSaid(rivals.first(), said, "fd00:77::100/64 vanished from eth0 while MASTER; put back");
-            rivals.awaitHolders(Set.of(rivals.first()));
-            rivals.assertUnmovedSince(struck, Duration.ofMillis(250));
+            awaitLogged(routers.first(), said, "fd00:77::100/64 vanished from eth0 while MASTER; put back");
+            routers.awaitHolders(Set.of(routers.first()));
+            routers.assertUnmovedSince(struck, Duration.ofMillis(250));
             return struck;
         }
     },
     OWN_ADDRESS_REMOVED_BY_HAND {
         @Override
-        Instant suffer(Rivals rivals) {
-            int said = printed(rivals.first());
-            Host host = rivals.first().host();
+        Instant inject(RouterPair routers) {
+            int said = printed(routers.first());
+            Host host = routers.first().host();
             host.exec("ip", "addr", "del", host.address() + "/24", "dev", "eth0");
-            rivals.awaitHolders(VIP_4, Set.of(rivals.second()));
-            rivals.awaitHolders(VIP_6, Set.of(rivals.first()));
-            awaitSaid(rivals.first(), said, "\\(VI_4\\) Entering FAULT STATE.*no IPv4 address of its own");
-            Instant mended = Instant.now();
+            routers.awaitHolders(VIP_4, Set.of(routers.second()));
+            routers.awaitHolders(VIP_6, Set.of(routers.first()));
+            awaitLogged(routers.first(), said, "\\(VI_4\\) Entering FAULT STATE.*no IPv4 address of its own");
+            Instant restored = Instant.now();
             host.exec("ip", "addr", "add", host.address() + "/24", "dev", "eth0");
-            return mended;
+            return restored;
         }
     },
     /** Somebody gives the one that waits what it must not have. */
     ADDRESSES_ADDED_BY_HAND_WHERE_THEY_DO_NOT_BELONG {
         @Override
-        Instant suffer(Rivals rivals) {
-            int said = printed(rivals.second());
+        Instant inject(RouterPair routers) {
+            int said = printed(routers.second());
             Instant struck = Instant.now();
-            Host host = rivals.second().host();
+            Host host = routers.second().host();
             host.exec("ip", "addr", "add", VIP_4 + "/24", "dev", "eth0");
             host.exec("ip", "addr", "add", VIP_6 + "/64", "dev", "eth0");
-            for (String instance : Rivals.INSTANCES) {
-                awaitSaid(
-                        rivals.second(),
+            for (String instance : RouterPair.INSTANCES) {
+                awaitLogged(
+                        routers.second(),
                         said,
                         "\\(%s\\) .* was on eth0 although this host is not MASTER; removed".formatted(instance));
             }
@@ -215,21 +215,21 @@ enum Fault {
         }
 
         @Override
-        Instant suffer(Rivals rivals) {
+        Instant inject(RouterPair routers) {
             Instant struck = Instant.now();
             for (Duration offset : new Duration[] {Duration.ofHours(-1), Duration.ofDays(1), Duration.ZERO}) {
-                FakeClock.set(rivals.first().host(), offset);
-                assertThat(Duration.between(Instant.now(), timeOf(rivals.first())))
+                FakeClock.set(routers.first().host(), offset);
+                assertThat(Duration.between(Instant.now(), timeOf(routers.first())))
                         .as("the agent goes by the clock of the test")
                         .isBetween(offset.minusSeconds(20), offset.plusSeconds(5));
-                rivals.assertPeaceSince(struck);
-                rivals.assertUnmovedSince(struck, Duration.ZERO);
+                routers.assertStableSince(struck);
+                routers.assertUnmovedSince(struck, Duration.ZERO);
             }
-            FakeClock.set(rivals.first().host(), Duration.ofHours(-1));
-            Instant mended = unplugAndPlug(rivals);
-            rivals.awaitPeace();
-            FakeClock.set(rivals.first().host(), Duration.ZERO);
-            return mended;
+            FakeClock.set(routers.first().host(), Duration.ofHours(-1));
+            Instant restored = unplugAndPlug(routers);
+            routers.awaitStable();
+            FakeClock.set(routers.first().host(), Duration.ZERO);
+            return restored;
         }
     },
     DISK_FULL {
@@ -239,32 +239,32 @@ enum Fault {
         }
 
         @Override
-        Instant suffer(Rivals rivals) {
-            AgentProcess agent = rivals.first().agent();
-            int said = printed(rivals.first());
+        Instant inject(RouterPair routers) {
+            AgentProcess agent = routers.first().agent();
+            int said = printed(routers.first());
             TinyDisk.fill(agent);
-            Instant mended = unplugAndPlug(rivals);
-            awaitSaid(rivals.first(), said, "run/state can't be written and is out of date: No space left on device");
-            rivals.assertPeaceSince(mended);
+            Instant restored = unplugAndPlug(routers);
+            awaitLogged(routers.first(), said, "run/state can't be written and is out of date: No space left on device");
+            routers.assertStableSince(restored);
             TinyDisk.free(agent);
-            awaitSaid(rivals.first(), said, "run/state can be written again");
+            awaitLogged(routers.first(), said, "run/state can be written again");
             assertThat(TinyDisk.stateFile(agent)).contains("INSTANCE VI_4 MASTER 200", "INSTANCE VI_6 MASTER 200");
-            return mended;
+            return restored;
         }
     },
     NO_DESCRIPTOR_LEFT {
         @Override
-        Instant suffer(Rivals rivals) {
-            AgentProcess agent = rivals.first().agent();
-            int said = printed(rivals.first());
+        Instant inject(RouterPair routers) {
+            AgentProcess agent = routers.first().agent();
+            int said = printed(routers.first());
             Descriptors.leaveNone(agent);
             try {
-                Instant mended = unplugAndPlug(rivals);
-                rivals.awaitHolders(Set.of(rivals.first()));
-                awaitSaid(rivals.first(), said, "run/state can't be written and is out of date: Too many open files");
+                Instant restored = unplugAndPlug(routers);
+                routers.awaitHolders(Set.of(routers.first()));
+                awaitLogged(routers.first(), said, "run/state can't be written and is out of date: Too many open files");
                 Descriptors.restore(agent);
-                awaitSaid(rivals.first(), said, "run/state can be written again");
-                return mended;
+                awaitLogged(routers.first(), said, "run/state can be written again");
+                return restored;
             } finally {
                 Descriptors.restore(agent);
             }
@@ -272,17 +272,17 @@ enum Fault {
     },
     DESCRIPTORS_TAKEN_BY_HTTP_CLIENTS {
         @Override
-        Instant suffer(Rivals rivals) {
-            AgentProcess agent = rivals.first().agent();
-            int said = printed(rivals.first());
+        Instant inject(RouterPair routers) {
+            AgentProcess agent = routers.first().agent();
+            int said = printed(routers.first());
             Descriptors.leave(agent, 20);
             try (IdleClients clients = IdleClients.of(agent, 60)) {
-                Instant mended = unplugAndPlug(rivals);
-                rivals.awaitHolders(Set.of(rivals.first()));
-                awaitSaid(rivals.first(), said, "HTTP closes 0\\.0\\.0\\.0:9651.*too many open files");
-                Await.until("a client to be cut off", Rivals.SOON, clients::areCutOff);
-                awaitSaid(rivals.first(), said, "HTTP listens on");
-                return mended;
+                Instant restored = unplugAndPlug(routers);
+                routers.awaitHolders(Set.of(routers.first()));
+                awaitLogged(routers.first(), said, "HTTP closes 0\\.0\\.0\\.0:9651.*too many open files");
+                Await.until("a client to be cut off", RouterPair.SOON, clients::areCutOff);
+                awaitLogged(routers.first(), said, "HTTP listens on");
+                return restored;
             } finally {
                 Descriptors.restore(agent);
             }
@@ -290,18 +290,18 @@ enum Fault {
     },
     NO_DESCRIPTOR_LEFT_FOR_A_NEW_INTERFACE {
         @Override
-        Instant suffer(Rivals rivals) {
-            AgentProcess agent = rivals.first().agent();
-            Host host = rivals.first().host();
-            int said = printed(rivals.first());
+        Instant inject(RouterPair routers) {
+            AgentProcess agent = routers.first().agent();
+            Host host = routers.first().host();
+            int said = printed(routers.first());
             host.link().remove();
-            rivals.awaitHolders(Set.of(rivals.second()));
-            awaitSaid(rivals.first(), said, "\\(VI_6\\) Entering FAULT STATE");
+            routers.awaitHolders(Set.of(routers.second()));
+            awaitLogged(routers.first(), said, "\\(VI_6\\) Entering FAULT STATE");
             Descriptors.leaveNone(agent);
             try {
                 host.restoreLink();
-                awaitSaid(rivals.first(), said, "\\(VI_6\\) .*interface eth0: a raw socket cannot be opened: EMFILE");
-                rivals.assertHeldBy(Set.of(rivals.second()), Rivals.LIFETIME);
+                awaitLogged(routers.first(), said, "\\(VI_6\\) .*interface eth0: a raw socket cannot be opened: EMFILE");
+                routers.assertHeldBy(Set.of(routers.second()), RouterPair.LIFETIME);
                 // Nothing happens to the host from now on that could make the agent look again.
             } finally {
                 Descriptors.restore(agent);
@@ -313,9 +313,9 @@ enum Fault {
     /**
      * Brings it about, checks who owns the addresses meanwhile and what is said, and mends it.
      *
-     * @return when it was mended; from then on no two hosts may hold an address together for long
+     * @return when it was restored; from then on no two hosts may hold an address together for long
      */
-    abstract Instant suffer(Rivals rivals);
+    abstract Instant inject(RouterPair routers);
 
     /** What the first one's agent needs for it. */
     Surroundings surroundings(Host host) {
@@ -341,18 +341,18 @@ enum Fault {
     private static Instant timeOf(Rival rival) {
         int said = printed(rival);
         rival.agent().reload(rival.config());
-        awaitSaid(rival, said, "Configuration reloaded");
+        awaitLogged(rival, said, "Configuration reloaded");
         String line = rival.process().linesFrom(said).getFirst().text();
         return Instant.parse(line.substring(0, line.indexOf(' ')));
     }
 
-    private static Instant unplugAndPlug(Rivals rivals) {
-        int said = printed(rivals.first());
-        rivals.first().host().link().unplug();
-        rivals.awaitHolders(Set.of(rivals.second()));
-        awaitSaid(rivals.first(), said, "\\(VI_4\\) Entering FAULT STATE.*interface eth0 has no carrier");
-        awaitSaid(rivals.first(), said, "\\(VI_6\\) Entering FAULT STATE.*interface eth0 has no carrier");
-        return rivals.first().host().link().plug();
+    private static Instant unplugAndPlug(RouterPair routers) {
+        int said = printed(routers.first());
+        routers.first().host().link().unplug();
+        routers.awaitHolders(Set.of(routers.second()));
+        awaitLogged(routers.first(), said, "\\(VI_4\\) Entering FAULT STATE.*interface eth0 has no carrier");
+        awaitLogged(routers.first(), said, "\\(VI_6\\) Entering FAULT STATE.*interface eth0 has no carrier");
+        return routers.first().host().link().plug();
     }
 
     private static String conflictWith(Rival other) {

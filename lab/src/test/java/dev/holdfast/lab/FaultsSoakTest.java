@@ -1,7 +1,7 @@
 package dev.holdfast.lab;
 
 import dev.holdfast.lab.AgentProcess.Surroundings;
-import dev.holdfast.lab.Rivals.Program;
+import dev.holdfast.lab.RouterPair.Program;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -47,20 +47,20 @@ class FaultsSoakTest {
                 .toList());
         Collections.shuffle(faults, new Random(seed));
         Host a = lab.host("a");
-        Rivals rivals = Rivals.start(lab, a, first, surroundings(a, faults), second);
+        RouterPair routers = RouterPair.start(lab, a, first, surroundings(a, faults), second);
         List<Fault> suffered = new ArrayList<>();
         for (Fault fault : faults) {
             suffered.add(fault);
             try {
-                Instant mended = fault.suffer(rivals);
-                rivals.assertPeaceSince(mended);
+                Instant restored = fault.inject(routers);
+                routers.assertStableSince(restored);
             } catch (LabException | AssertionError e) {
                 throw new AssertionError(
                         "seed %d, after %s (-D%s=%d -D%s=1 repeats it)".formatted(seed, suffered, SEED, seed, ROUNDS),
                         e);
             }
         }
-        rivals.leave();
+        routers.leave();
     }
 
     /** All that any of the faults needs. */

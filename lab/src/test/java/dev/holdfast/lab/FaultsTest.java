@@ -2,7 +2,7 @@ package dev.holdfast.lab;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.holdfast.lab.Rivals.Program;
+import dev.holdfast.lab.RouterPair.Program;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.stream.Stream;
@@ -46,9 +46,9 @@ class FaultsTest {
     void oneOwnerAndTheRightOne(Fault fault, Program first, Program second, Lab lab) {
         assumeTrue(fault.isPossible(), "the package faketime is missing");
         Host a = lab.host("a");
-        Rivals rivals = Rivals.start(lab, a, first, fault.surroundings(a), second);
-        Instant mended = fault.suffer(rivals);
-        rivals.assertPeaceSince(mended);
-        rivals.leave();
+        RouterPair routers = RouterPair.start(lab, a, first, fault.surroundings(a), second);
+        Instant restored = fault.inject(routers);
+        routers.assertStableSince(restored);
+        routers.leave();
     }
 }

@@ -87,7 +87,7 @@ class HealingTest {
 
         // Back again it is MASTER at once, while its engine says "no leader" for up to 20 s: the moment for a second
         // force.
-        a.link().mend();
+        a.link().restore();
         lab.awaitSoleHolder(a, Router.VIP, SOON);
         Await.until(
                 "a to be a reachable manager again",
@@ -118,7 +118,7 @@ class HealingTest {
 
         // The host that was away tells what the other one did.
         Await.until(
-                "the story on a",
+                "the scenario on a",
                 RAFT,
                 () -> Stream.of("a is lost", "b forces a new cluster", "a is back", "All managers are back (a, b)")
                         .allMatch(agentA.tryCommand("history").out()::contains));

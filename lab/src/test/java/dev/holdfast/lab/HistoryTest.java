@@ -31,7 +31,7 @@ class HistoryTest {
 
     private static void awaitSameStory(List<AgentProcess> agents) {
         Await.untilEqual(
-                "different stories",
+                "different scenarios",
                 SOON,
                 () -> agents.stream()
                         .map(agent -> agent.cluster().path("history"))
@@ -56,7 +56,7 @@ class HistoryTest {
         a.process().kill();
         awaitLines(c, "host-lost host/a", 1);
         awaitLines(c, MOVED, 2);
-        a.host().link().mend();
+        a.host().link().restore();
         a.restart();
         awaitLines(a, "host-back host/a", 1);
         awaitSameStory(all);
@@ -72,7 +72,7 @@ class HistoryTest {
         c.host().link().cut();
         awaitLines(b, "host-lost host/c", 1);
         awaitLines(c, "host-lost alone/c", 1);
-        c.host().link().mend();
+        c.host().link().restore();
         awaitLines(b, "host-back alone/c", 1);
         awaitLines(c, "host-back host/c", 1);
         assertThat(b.command("history")).contains("c is cut off").doesNotContain("c takes");

@@ -104,7 +104,7 @@ class IncidentsTest {
                         .findValuesAsText("kind")
                         .contains("services-back"));
         System.out.println(agents.getLast().command("status"));
-        lost.forEach(engine -> engine.host().link().mend());
+        lost.forEach(engine -> engine.host().link().restore());
         lost.forEach(engine -> engine.relaunch(lab));
         lost.forEach(Dockerd::awaitReady);
         agents.subList(0, 2).forEach(AgentProcess::restart);
@@ -126,7 +126,7 @@ class IncidentsTest {
 
         hosts.forEach(host -> host.link().cut());
         assertQuiet(OUTAGE);
-        hosts.forEach(host -> host.link().mend());
+        hosts.forEach(host -> host.link().restore());
         awaitAllWell();
 
         assertThat(messages).hasSize(1);
@@ -174,7 +174,7 @@ class IncidentsTest {
             Host stranger = lab.host("s" + i);
             RawVrrp raw = RawVrrp.open(stranger);
             lab.closeWithLab(raw);
-            senders.add(() -> raw.send(StrangerTest.advert(stranger, instance, 250), 255));
+            senders.add(() -> raw.send(UnauthenticatedDeviceTest.advert(stranger, instance, 250), 255));
         }
 
         AtomicInteger sent = new AtomicInteger();

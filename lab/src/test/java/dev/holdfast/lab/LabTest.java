@@ -71,21 +71,21 @@ class LabTest {
         assertThat(gap.from()).as("the last question that a answered").isBeforeOrEqualTo(cut);
         assertThat(gap.to()).as("the first question that b answered").isBetween(announced, answered);
 
-        Instant mended = a.link().mend();
+        Instant restored = a.link().restore();
         lab.awaitSoleHolder(a, VIP, SOON);
-        Duration overlap = watch.longestOverlapSince(mended);
+        Duration overlap = watch.longestOverlapSince(restored);
         Instant heard = Await.value(
                 "an advert of a after mending",
                 SOON,
                 () -> sniffer.adverts().stream()
                         .filter(advert -> advert.source().equals(a.address())
-                                && advert.at().isAfter(mended))
+                                && advert.at().isAfter(restored))
                         .map(Sniffer.Advert::at)
                         .findFirst()
                         .orElse(null));
         assertThat(overlap)
                 .as("b holds the address until it hears a")
-                .isGreaterThanOrEqualTo(Duration.between(mended, heard));
+                .isGreaterThanOrEqualTo(Duration.between(restored, heard));
         assertThat(sniffer.arps())
                 .anySatisfy(
                         arp -> assertThat(arp.isGratuitous() && arp.sourceMac().equals(b.mac()))
@@ -137,7 +137,7 @@ class LabTest {
         assertThat(a.exec("cat", "/proc/net/dev")).contains("eth0");
         assertThat(a.exec("ip", "link", "show", "eth0")).contains("LOWER_UP");
         assertThat(a.succeeds("ping", "-c1", "-W1", b.address())).isFalse();
-        a.link().mend();
+        a.link().restore();
         assertThat(a.succeeds("ping", "-c1", "-W1", b.address())).isTrue();
         a.link().unplug();
         assertThat(a.exec("ip", "link", "show", "eth0")).contains("NO-CARRIER");

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/** What can happen to the host that leads, while the other managers are a quorum: nobody may force. */
-enum LeaderLoss implements SwarmTrial.Story {
+/** What can injectEvent to the host that leads, while the other managers are a quorum: nobody may force. */
+enum LeaderLoss implements SwarmTrial.Scenario {
     /** The network fails somewhere and tells nobody. */
     CUT("leader's host silently cut") {
         @Override
@@ -15,7 +15,7 @@ enum LeaderLoss implements SwarmTrial.Story {
 
         @Override
         void undo(SwarmTrial trial, Dockerd leader) {
-            leader.host().link().mend();
+            leader.host().link().restore();
         }
     },
     /** The engine dies; the host and its agent live on. */
@@ -77,27 +77,27 @@ enum LeaderLoss implements SwarmTrial.Story {
 
     @Override
     public void tell(SwarmTrial trial) {
-        suffer(trial);
+        inject(trial);
         trial.assertForces(0);
     }
 
     /** Once: the others elect, nobody forces, and all are together again. */
-    void suffer(SwarmTrial trial) {
-        Dockerd leader = trial.cluster().awaitWhole(SwarmTrial.RAFT);
+    void inject(SwarmTrial trial) {
+        Dockerd leader = trial.cluster().awaitAllManagers(SwarmTrial.RAFT);
         List<Dockerd> others = trial.managersBut(List.of(leader));
         Instant struck = Instant.now();
         strike(trial, leader);
         SwarmCluster.awaitLeader(this == RESTARTED ? trial.managers() : others, SwarmTrial.RAFT);
         trial.took("leader", struck);
         makeMeanwhile(this == RESTARTED ? trial.managers() : others, "made-meanwhile-" + struck.toEpochMilli());
-        trial.giveForcesTheirTime();
+        trial.waitOutHold();
         Duration left = lasts().minus(Duration.between(struck, Instant.now()));
         if (left.isPositive()) {
             SwarmTrial.pass(left);
         }
         Instant undone = Instant.now();
         undo(trial, leader);
-        trial.assertWholeAgain(undone);
+        trial.assertRecovered(undone);
     }
 
     /** Who has just been elected may lose its role once more before it has taken the service in. */

@@ -35,7 +35,7 @@ class LoadBalancerAfterForceTest {
                             .asText(),
                     "running");
             awaitWorkerReached(trial, survivor);
-            assertThat(survivor.upheavals()).as("one force and one restart").hasSize(2);
+            assertThat(survivor.disruptiveActions()).as("one force and one restart").hasSize(2);
             trial.assertForces(1);
             assertThat(trial.agent(survivor)
                             .metric(
@@ -86,15 +86,15 @@ class LoadBalancerAfterForceTest {
                     publishPage(trial);
 
                     lost.forEach(engine -> engine.host().link().cut());
-                    trial.agent(survivor).process().awaitLine("Swarm: restart-engine", SwarmTrial.REUNION);
+                    trial.agent(survivor).process().awaitLine("Swarm: restart-docker", SwarmTrial.REUNION);
                     Instant back = Instant.now();
-                    lost.forEach(engine -> engine.host().link().mend());
-                    trial.assertWholeAgain(back);
+                    lost.forEach(engine -> engine.host().link().restore());
+                    trial.assertRecovered(back);
 
                     // Docker 26 may leave the survivor out of the gossip, until another agent restarts its engine.
-                    Await.untilEqual("nodes that gossip", CuresTest.CURE, () -> CuresTest.gossipPeers(survivor), 4);
+                    Await.untilEqual("nodes that gossip", RepairsTest.REPAIR, () -> RepairsTest.gossipPeers(survivor), 4);
                     trial.took("gossip", back);
-                    trial.giveForcesTheirTime();
+                    trial.waitOutHold();
                     trial.assertForces(1);
                     awaitWorkerReached(trial, survivor);
                 });
@@ -112,18 +112,18 @@ class LoadBalancerAfterForceTest {
                     AgentProcess agent = trial.agent(survivor);
 
                     loseTheOtherManager(trial);
-                    agent.process().awaitLine("Swarm: restart-engine", SwarmTrial.REUNION);
+                    agent.process().awaitLine("Swarm: restart-docker", SwarmTrial.REUNION);
                     Await.until("the engine to stop", SwarmTrial.SOON, () -> !survivor.dockerSucceeds("version"));
                     agent.close();
                     agent.restart();
                     awaitWorkerReached(trial, survivor);
                     agent.awaitSwarmState("HAS_LEADER", SwarmTrial.SOON);
-                    trial.giveForcesTheirTime();
+                    trial.waitOutHold();
                     trial.assertForces(1);
                     trial.assertKept(survivor);
                     assertThat(survivor.host().read("state/heal-journal.jsonl").lines())
                             .filteredOn(
-                                    line -> line.contains("\"event\":\"before\"") && line.contains("restart-engine"))
+                                    line -> line.contains("\"event\":\"before\"") && line.contains("restart-docker"))
                             .hasSize(1);
                 });
     }
@@ -136,7 +136,7 @@ class LoadBalancerAfterForceTest {
             trial.configure(survivor, "heal.restart-engine = [\"/bin/false\"]");
             loseTheOtherManager(trial);
             trial.agent(survivor).process().awaitLine("since a force, connections", SwarmTrial.REUNION);
-            assertThat(trial.agent(survivor).log()).contains("restart-engine failed");
+            assertThat(trial.agent(survivor).log()).contains("restart-docker failed");
             trial.assertForces(1);
             trial.assertKept(survivor);
         });
@@ -162,7 +162,7 @@ class LoadBalancerAfterForceTest {
                     survivor.host().exec("sh", "-c", slowDown, String.valueOf(survivor.pid()));
                     agent.process().awaitLine("quorum healed", SwarmTrial.REUNION);
 
-                    Await.until("gossip", SwarmTrial.SOON, () -> CuresTest.gossipPeers(survivor) > 0);
+                    Await.until("gossip", SwarmTrial.SOON, () -> RepairsTest.gossipPeers(survivor) > 0);
                     trial.assertForces(1);
                     trial.assertKept(survivor);
                 });

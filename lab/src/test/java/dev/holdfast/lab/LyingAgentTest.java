@@ -102,9 +102,9 @@ class LyingAgentTest {
 
         reload(cluster, List.of(survivor, worker), agents, honest);
         SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
-        lost.forEach(engine -> engine.host().link().mend());
+        lost.forEach(engine -> engine.host().link().restore());
         reload(cluster, lost, agents, honest);
-        cluster.awaitWhole(SwarmTrial.REUNION);
+        cluster.awaitAllManagers(SwarmTrial.REUNION);
         assertThat(cluster.forceCalls()).isOne();
         assertThat(task(worker)).as("the same task as at first").isEqualTo(task);
     }

@@ -128,7 +128,7 @@ class MonitoringTest {
                 SOON,
                 () -> prometheus.query("holdfast_vrrp_state == 2").findValuesAsText("instance"),
                 List.of(b.address() + ":9651"));
-        a.link().mend();
+        a.link().restore();
         prometheus.awaitOnly(SOON);
 
         // They don't hear each other.

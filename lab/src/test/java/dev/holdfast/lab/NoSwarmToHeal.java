@@ -11,7 +11,7 @@ import java.time.Instant;
 import java.util.List;
 
 /** States of an engine that no force mends: the agent names them and calls nothing, ever. */
-enum NoSwarmToHeal implements SwarmTrial.Story {
+enum NoSwarmToHeal implements SwarmTrial.Scenario {
     /** The engine of an autolocked Swarm starts, and nobody has given its key. */
     LOCKED("autolock: a locked manager without a key", 1) {
         @Override
@@ -53,19 +53,19 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
                                     .toString());
             trial.agent(survivor).restart();
             leavesAlone(trial, survivor, "NO_LEADER", "autolock");
-            Instant mended = Instant.now();
-            lost.host().link().mend();
-            trial.assertWholeAgain(mended);
+            Instant restored = Instant.now();
+            lost.host().link().restore();
+            trial.assertRecovered(restored);
         }
     },
     /** Somebody forced with an address that is not here: the engine has no node id, until it is started again. */
-    ZOMBIE("zombie after somebody else's wrong force", 1) {
+    NODE_ID_LOST("zombie after somebody else's wrong force", 1) {
         @Override
         public void tell(SwarmTrial trial) {
             Dockerd engine = trial.manager(1);
             assertThat(engine.dockerSucceeds("swarm", "init", "--force-new-cluster", "--advertise-addr", "10.77.0.99"))
                     .isFalse();
-            leavesAlone(trial, engine, "BROKEN", "engine-stuck");
+            leavesAlone(trial, engine, "BROKEN", "docker-stuck");
             engine.restart(trial.lab());
             SwarmCluster.awaitLeader(List.of(engine), SwarmTrial.RAFT);
             trial.assertKept(engine);
@@ -85,9 +85,9 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
             trial.configure(survivor, "");
             SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
             trial.took("healed with the right one", configured);
-            Instant mended = Instant.now();
-            lost.host().link().mend();
-            trial.assertWholeAgain(mended);
+            Instant restored = Instant.now();
+            lost.host().link().restore();
+            trial.assertRecovered(restored);
             trial.assertForces(1);
         }
     },
@@ -138,7 +138,7 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
             restored.stop();
             Command.run("cp", "-a", folder, folder + ".backup").orThrow();
             restored.restart(trial.lab());
-            trial.cluster().awaitWhole(SwarmTrial.REUNION);
+            trial.cluster().awaitAllManagers(SwarmTrial.REUNION);
             for (int i = 0; i < 30; i++) {
                 Swarm.createConfig(lost, "later" + i, "made after the backup");
             }
@@ -149,11 +149,11 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
             restored.kill();
             Command.run("sh", "-c", "rm -r $0 && mv $0.backup $0", folder).orThrow();
             restored.restart(trial.lab());
-            trial.agent(restored).awaitRefusal("copy-old", trial.bootLimit());
-            trial.giveForcesTheirTime();
-            Instant mended = Instant.now();
-            lost.host().link().mend();
-            trial.assertWholeAgain(mended);
+            trial.agent(restored).awaitRefusal("raft-state-from-backup", trial.bootLimit());
+            trial.waitOutHold();
+            Instant restored = Instant.now();
+            lost.host().link().restore();
+            trial.assertRecovered(restored);
             Await.until(
                     "the later configs",
                     SwarmTrial.RAFT,
@@ -186,7 +186,7 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
                     .isFalse();
             trial.manager(1).host().link().cut();
             leavesAlone(trial, engine, "INACTIVE", "not-in-swarm");
-            trial.manager(1).host().link().mend();
+            trial.manager(1).host().link().restore();
             trial.assertKept(trial.manager(1));
         }
     };
@@ -215,7 +215,7 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
         trial.stopTracking(engine);
         trial.agent(engine).awaitSwarmState(state, SwarmTrial.RAFT);
         trial.agent(engine).awaitRefusal(refusal, SwarmTrial.RAFT);
-        trial.giveForcesTheirTime();
+        trial.waitOutHold();
         assertThat(trial.agent(engine).swarmStateIs(state)).as(state).isTrue();
         assertThat(engine.changingCalls())
                 .as("calls that could have changed something")

@@ -139,10 +139,10 @@ class OperatorTest {
         Await.untilEqual(
                 "b's epoch",
                 RAFT,
-                () -> agents.getLast().status().at("/swarm/lineage/epoch").asInt(),
+                () -> agents.getLast().status().at("/swarm/stateVersion/epoch").asInt(),
                 1);
 
-        a.link().mend();
+        a.link().restore();
         for (AgentProcess agent : agents) {
             Await.until(
                     "the finding",

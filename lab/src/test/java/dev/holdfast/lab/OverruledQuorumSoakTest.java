@@ -23,14 +23,14 @@ class OverruledQuorumSoakTest {
     void whatDockerDropsIsNamedOnEveryHostAndKept(Lab lab) throws Exception {
         SwarmTrial.run("a living quorum is overruled, and its changes are kept", lab, SwarmTrial.Setup.of(3), trial -> {
             Dockerd forcing = trial.manager(1);
-            Dockerd keeper = trial.manager(2);
-            AgentProcess agent = trial.agent(keeper);
-            Swarm.createService(keeper, "changed", 0);
-            Swarm.createService(keeper, "removed", 0);
+            Dockerd tool = trial.manager(2);
+            AgentProcess agent = trial.agent(tool);
+            Swarm.createService(tool, "changed", 0);
+            Swarm.createService(tool, "removed", 0);
             Await.until(
                     "the witness to be heard",
                     SOON,
-                    () -> keeper.host().read("state/memory.json").contains("gateway"));
+                    () -> tool.host().read("state/memory.json").contains("gateway"));
             // What comes and goes between two looks is never seen, and the cut ends all looks until the
             // election.
             SwarmTrial.pass(Duration.ofSeconds(10));
@@ -38,14 +38,14 @@ class OverruledQuorumSoakTest {
             trial.cluster()
                     .network()
                     .split(List.of(List.of(forcing.host(), trial.cluster().gateway()), SwarmCluster.hosts(majority)));
-            change(SwarmCluster.awaitLeader(majority, SwarmTrial.RAFT), keeper);
+            change(SwarmCluster.awaitLeader(majority, SwarmTrial.RAFT), tool);
             awaitStatus(agent, "changes made here may be dropped");
             Await.until("the force", SwarmTrial.RAFT, () -> forcing.forceCalls() == 1);
             Swarm.createConfig(SwarmCluster.awaitLeader(List.of(forcing), SwarmTrial.RAFT), "elsewhere", "1");
             agent.restart();
 
-            trial.cluster().network().mend();
-            trial.cluster().awaitWhole(SwarmTrial.REUNION);
+            trial.cluster().network().restore();
+            trial.cluster().awaitAllManagers(SwarmTrial.REUNION);
             for (Dockerd engine : trial.managers()) {
                 awaitStatus(
                         trial.agent(engine),
@@ -65,14 +65,14 @@ class OverruledQuorumSoakTest {
                             "secret key (created)",
                             "config site (created)",
                             "network back (created)",
-                            "node " + keeper.host().name() + " (changed)",
+                            "node " + tool.host().name() + " (changed)",
                             "service changed (changed)",
                             "service created (created)");
-            assertThat(Files.getPosixFilePermissions(keeper.host().folder().resolve(KEPT)))
+            assertThat(Files.getPosixFilePermissions(tool.host().folder().resolve(KEPT)))
                     .isEqualTo(PosixFilePermissions.fromString("rw-------"));
             assertThat(agent.command("dropped", "changed")).contains(PASSWORD);
             assertThat(agent.command("dropped", "key")).contains("not kept");
-            Swarm.createSecret(keeper, "key", "1234");
+            Swarm.createSecret(tool, "key", "1234");
             assertThat(agent.command("dropped")).doesNotContain("secret key");
             assertThat(agent.command("dropped", "--dismiss")).contains("Dismissed");
             for (Dockerd engine : trial.managers()) {

@@ -10,13 +10,13 @@ import java.util.stream.Stream;
 
 /**
  * The network falls into two parts, with all hosts alive: {@code m1} to {@code mK} on the first side, the others on the
- * second. Then it is mended.
+ * second. Then it is restored.
  *
  * @param first how many managers are on the first side
  * @param managers how many in all
  * @param witness who can still reach the default gateway
  */
-record Partition(int first, int managers, Witness witness) implements SwarmTrial.Story {
+record Partition(int first, int managers, Witness witness) implements SwarmTrial.Scenario {
     private static final Duration OBSERVED = Duration.ofSeconds(60);
 
     /** Where the witness stands. */
@@ -110,22 +110,22 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
                 trial.agent(sides.get(side).getFirst()).awaitRefusal("witness-silent", SwarmTrial.RAFT);
             }
         }
-        trial.giveForcesTheirTime();
+        trial.waitOutHold();
         trial.assertForces(healing().size());
 
-        Instant mended = Instant.now();
-        trial.cluster().network().mend();
+        Instant restored = Instant.now();
+        trial.cluster().network().restore();
         List<String> made = Stream.of(0, 1)
                 .filter(side -> isQuorum(side) || healing().contains(side))
                 .map(side -> "made-meanwhile-on-side-" + (side + 1))
                 .toList();
         if (isTruthful()) {
-            trial.assertWholeAgain(mended);
+            trial.assertRecovered(restored);
             assertThat(trial.services()).as("what was made meanwhile").containsAll(made);
         } else {
             observe(trial, made);
         }
-        trial.giveForcesTheirTime();
+        trial.waitOutHold();
         trial.assertForces(healing().size());
     }
 

@@ -134,7 +134,7 @@ abstract sealed class Peer {
 
         @Override
         void start() {
-            host.link().mend();
+            host.link().restore();
             keepalived = Keepalived.start(host, router.keepalived(host, options()));
         }
 
@@ -208,7 +208,7 @@ abstract sealed class Peer {
         @Override
         void start() {
             // The virtual card is new each time, as after a power failure.
-            host.link().mend();
+            host.link().restore();
             frr = Frr.start(host, router.frr());
         }
 

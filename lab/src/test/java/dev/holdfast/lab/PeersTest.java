@@ -98,7 +98,7 @@ class PeersTest {
         // An agent that is cut off is no longer heard, and heard again by itself.
         b.link().cut();
         Await.until("a not to hear b", SOON, () -> agentA.metric("holdfast_peers_connected") == 0);
-        b.link().mend();
+        b.link().restore();
         awaitConnected(agentA, 1);
 
         // Nobody but the one whose file is wrong had to do anything.

@@ -11,7 +11,7 @@ import java.util.List;
  * More managers are lost than the Swarm can do without, its leader among them: it is healed once, and the lost ones come
  * back, in this way.
  */
-enum QuorumLoss implements SwarmTrial.Story {
+enum QuorumLoss implements SwarmTrial.Scenario {
     /** Each when the one before is a manager again. */
     ONE_BY_ONE("one by one"),
     /**
@@ -43,8 +43,8 @@ enum QuorumLoss implements SwarmTrial.Story {
         Dockerd survivor = loseForGood(trial, lost);
         trial.assertForces(1);
         Instant back = comeBack(lost, survivor);
-        trial.assertWholeAgain(back);
-        trial.giveForcesTheirTime();
+        trial.assertRecovered(back);
+        trial.waitOutHold();
         trial.assertForces(1);
     }
 
@@ -93,7 +93,7 @@ enum QuorumLoss implements SwarmTrial.Story {
         for (Dockerd engine : order) {
             last = Instant.now();
             int before = SwarmCluster.reachableManagers(leader);
-            engine.host().link().mend();
+            engine.host().link().restore();
             switch (this) {
                 case ONE_BY_ONE ->
                     Await.until(

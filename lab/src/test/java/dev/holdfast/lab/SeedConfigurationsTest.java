@@ -148,7 +148,7 @@ class SeedConfigurationsTest {
         }
         hosts.getLast().link().cut();
         await().atMost(ELECTION).untilAsserted(() -> assertThat(provider).hasContent("ab"));
-        hosts.getLast().link().mend();
+        hosts.getLast().link().restore();
         await().atMost(ELECTION).untilAsserted(() -> assertThat(provider).hasContent("aba"));
     }
 

@@ -42,7 +42,7 @@ final class ServiceClient implements AutoCloseable {
 
     /** Waits until the services are whole and the address is there, and begins to read. */
     static ServiceClient start(SwarmCluster cluster) {
-        awaitWhole(cluster, cluster.managers().getFirst(), SwarmTrial.RAFT);
+        awaitAllManagers(cluster, cluster.managers().getFirst(), SwarmTrial.RAFT);
         ServiceClient client = new ServiceClient(cluster);
         cluster.lab().closeWithLab(client);
         Await.until("the page through " + Router.VIP, SwarmTrial.SOON, client.reader::reads);
@@ -54,11 +54,11 @@ final class ServiceClient implements AutoCloseable {
      *
      * @throws LabException naming the hosts where it is not so in time
      */
-    void awaitWhole(Dockerd leader, Duration limit) {
-        awaitWhole(cluster, leader, limit);
+    void awaitAllManagers(Dockerd leader, Duration limit) {
+        awaitAllManagers(cluster, leader, limit);
     }
 
-    private static void awaitWhole(SwarmCluster cluster, Dockerd leader, Duration limit) {
+    private static void awaitAllManagers(SwarmCluster cluster, Dockerd leader, Duration limit) {
         Await.untilEqual("hosts that don't serve the whole page", limit, () -> lacking(cluster, leader), List.of());
     }
 

@@ -78,13 +78,13 @@ class ServicesRecoverSoakTest {
                 case SHORT_CUT -> {
                     link.cut();
                     SwarmTrial.pass(Duration.ofSeconds(30));
-                    link.mend();
+                    link.restore();
                 }
                 case LONG_CUT -> {
                     Instant end = link.cut().plus(Duration.ofMinutes(3));
                     measureLoss(others);
                     SwarmTrial.pass(Duration.between(Instant.now(), end));
-                    link.mend();
+                    link.restore();
                 }
                 case ENGINE_RESTART -> {
                     engine.stop();
@@ -95,14 +95,14 @@ class ServicesRecoverSoakTest {
                     trial.agent(engine).close();
                     engine.kill();
                     measureLoss(others);
-                    link.mend();
+                    link.restore();
                     trial.powerOn(List.of(engine));
                 }
                 case QUORUM_LOSS -> {
                     QuorumLoss.loseForGood(trial, others);
                     forces++;
                     measure("meanwhile", List.of(engine), engine);
-                    others.forEach(other -> other.host().link().mend());
+                    others.forEach(other -> other.host().link().restore());
                 }
             }
             measure("back", trial.managers(), kind == Kind.QUORUM_LOSS ? engine : others.getFirst());

@@ -48,10 +48,10 @@ class StacksSoakTest {
             assertThat(agent.status().toString()).doesNotContain("data-left-behind");
             Path starts = healer.data().resolve("volumes/" + volume + "/_data/starts");
             assertThat(starts).isNotEmptyFile();
-            String keeper = healer.docker("ps", "-a", "-f", "label=holdfast.kept", "--format", "{{.Names}}");
-            assertThat(agent.log()).contains("docker rm -v " + keeper);
-            healer.docker("cp", keeper + ":/data/starts", healer.host().folder().toString());
-            healer.docker("rm", "-v", keeper);
+            String tool = healer.docker("ps", "-a", "-f", "label=holdfast.kept", "--format", "{{.Names}}");
+            assertThat(agent.log()).contains("docker rm -v " + tool);
+            healer.docker("cp", tool + ":/data/starts", healer.host().folder().toString());
+            healer.docker("rm", "-v", tool);
             healer.docker("volume", "rm", volume);
             assertThat(starts).doesNotExist();
         });

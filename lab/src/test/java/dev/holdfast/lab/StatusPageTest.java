@@ -99,7 +99,7 @@ class StatusPageTest {
         assertThat(browser.evaluate("document.documentElement.scrollWidth <= innerWidth"))
                 .as("nothing is cut off at a phone's width")
                 .isEqualTo("true");
-        a.link().mend();
+        a.link().restore();
         awaitText(browser, "#answer", "10.77.0.100 is on a.");
 
         // The agent that serves the page goes and comes back; nobody has to load it again.

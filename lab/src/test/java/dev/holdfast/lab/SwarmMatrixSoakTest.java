@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** All that can happen to Swarms of 2, 3 and 5 managers: {@code ./dev soak swarm}. The small ones are {@link SwarmTrialsTest}. */
+/** All that can injectEvent to Swarms of 2, 3 and 5 managers: {@code ./dev soak swarm}. The small ones are {@link SwarmTrialsTest}. */
 @EndToEnd
 @Tag("soak")
 @Tag("swarm-matrix")
@@ -33,13 +33,13 @@ class SwarmMatrixSoakTest {
     /** What an agent holds unless it is told otherwise. */
     private static final Duration USUAL_HOLD = Duration.ofSeconds(30);
 
-    private static <T> Stream<Arguments> with(T[] stories, Integer... managers) {
+    private static <T> Stream<Arguments> with(T[] scenarios, Integer... managers) {
         return Arrays.stream(managers)
-                .flatMap(count -> Arrays.stream(stories).map(story -> Arguments.of(story, count)));
+                .flatMap(count -> Arrays.stream(scenarios).map(scenario -> Arguments.of(scenario, count)));
     }
 
-    private static void run(String name, Lab lab, Setup setup, SwarmTrial.Story story) throws Exception {
-        SwarmTrial.run(name, lab, setup.withClient(), story);
+    private static void run(String name, Lab lab, Setup setup, SwarmTrial.Scenario scenario) throws Exception {
+        SwarmTrial.run(name, lab, setup.withClient(), scenario);
     }
 
     static Stream<Arguments> leaderLosses() {
@@ -58,7 +58,7 @@ class SwarmMatrixSoakTest {
     void twentyLeadersAreLostAndNobodyForces(LeaderLoss loss, Lab lab) throws Exception {
         run(loss.text + ", " + LEADER_LOSSES + " times", lab, Setup.of(3), trial -> {
             for (int i = 0; i < LEADER_LOSSES; i++) {
-                loss.suffer(trial);
+                loss.inject(trial);
             }
             trial.assertForces(0);
         });
@@ -82,11 +82,11 @@ class SwarmMatrixSoakTest {
             Supplier<String> state =
                     () -> second.get("/info").at("/Swarm/LocalNodeState").asText();
             QuorumLoss.loseForGood(trial, List.of(trial.manager(1), second));
-            second.host().link().mend();
+            second.host().link().restore();
             Await.untilEqual("the state of m2", SwarmTrial.REUNION, state, "error");
-            trial.assertWholeAgain(trial.manager(1).host().link().mend());
+            trial.assertRecovered(trial.manager(1).host().link().restore());
             trial.agent(second).awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
-            trial.giveForcesTheirTime();
+            trial.waitOutHold();
             assertThat(state.get()).isEqualTo("error");
 
             QuorumLoss.loseForGood(trial, trial.managersBut(List.of(second)));
@@ -112,7 +112,7 @@ class SwarmMatrixSoakTest {
             trial.agent(master).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
             SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
             trial.assertForces(0);
-            trial.assertWholeAgain(master.host().link().mend());
+            trial.assertRecovered(master.host().link().restore());
             trial.assertForces(0);
         });
     }
@@ -123,7 +123,7 @@ class SwarmMatrixSoakTest {
         run("leader's host is not heard by the other managers, but by the gateway", lab, Setup.of(3), trial -> {
             Dockerd master = trial.manager(1);
             List<Dockerd> others = trial.managersBut(List.of(master));
-            trial.cluster().network().mute(master.host(), SwarmCluster.hosts(others));
+            trial.cluster().network().dropOutgoing(master.host(), SwarmCluster.hosts(others));
             SwarmCluster.awaitLeader(others, SwarmTrial.RAFT);
             trial.agent(master).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
             SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
@@ -138,8 +138,8 @@ class SwarmMatrixSoakTest {
             SwarmTrial.pass(trial.hold().plus(Duration.ofMinutes(1)));
             trial.assertForces(0);
             others.forEach(engine -> trial.agent(engine).restart());
-            trial.cluster().network().mend();
-            trial.assertWholeAgain(Instant.now());
+            trial.cluster().network().restore();
+            trial.assertRecovered(Instant.now());
             trial.assertForces(0);
         });
     }
@@ -161,7 +161,7 @@ class SwarmMatrixSoakTest {
                     SwarmTrial.SOON,
                     () -> !preferred.host().holds(Router.VIP));
             preferred.host().exec("iptables", "-D", "OUTPUT", "1");
-            trial.assertWholeAgain(Instant.now());
+            trial.assertRecovered(Instant.now());
             lab.awaitSoleHolder(preferred.host(), Router.VIP, SwarmTrial.RAFT);
             trial.assertForces(1);
         });
@@ -175,7 +175,7 @@ class SwarmMatrixSoakTest {
             host.link().unplug();
             QuorumLoss.awaitHealed(trial, trial.manager(2), Instant.now());
             trial.agent(preferred).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
-            trial.giveForcesTheirTime();
+            trial.waitOutHold();
             host.exec("iptables", "-I", "OUTPUT", "-p", "tcp", "--dport", "2377", "-j", "REJECT");
             host.link().plug();
             Await.holdsFor("m2 to keep the address", SwarmTrial.SOON, () -> !host.holds(Router.VIP));
@@ -183,7 +183,7 @@ class SwarmMatrixSoakTest {
             Await.until("m1 to take over", Duration.ofSeconds(5), () -> host.holds(Router.VIP));
             trial.agent(trial.manager(2)).restart();
             host.exec("iptables", "-D", "OUTPUT", "1");
-            trial.assertWholeAgain(Instant.now());
+            trial.assertRecovered(Instant.now());
             trial.assertForces(1);
         });
     }
@@ -198,11 +198,11 @@ class SwarmMatrixSoakTest {
             trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "pause"));
             Swarm.createService(healer, "single", 1);
             trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "active"));
-            trial.giveForcesTheirTime();
+            trial.waitOutHold();
             QuorumLoss.loseForGood(trial, trial.managersBut(List.of(healer)));
             trial.configure(last, "heal.patience = 10m");
             Swarm.createSecret(healer, "later", "made after the force");
-            trial.manager(2).host().link().mend();
+            trial.manager(2).host().link().restore();
             Await.until(
                     "m2 to drop its copy",
                     SwarmTrial.REUNION,
@@ -214,18 +214,18 @@ class SwarmMatrixSoakTest {
             healer.kill();
             trial.agent(trial.manager(2)).awaitSwarmState("WORKER", SwarmTrial.RAFT);
             trial.agent(trial.manager(2)).reload(withLowestPriority(trial.manager(2)));
-            last.host().link().mend();
+            last.host().link().restore();
             Await.until(
                     "m3 to wait for the newer copy, or to force",
                     SwarmTrial.REUNION,
                     () -> trial.cluster().forceCalls() > 1
-                            || trial.agent(last).command("status", "localhost").contains("newer-copy-away"));
+                            || trial.agent(last).command("status", "localhost").contains("newer-state-unreachable"));
             // Meanwhile m2 may try to join m1, and break. Its agent then needs two minutes to join again.
             SwarmTrial.pass(Duration.ofMinutes(1));
             trial.assertForces(1);
             trial.powerOn(List.of(healer));
-            trial.assertKept(trial.cluster().awaitWhole(SwarmTrial.REUNION.plus(SwarmTrial.REUNION)));
-            assertThat(Swarm.secrets(trial.cluster().awaitWhole(SwarmTrial.RAFT)))
+            trial.assertKept(trial.cluster().awaitAllManagers(SwarmTrial.REUNION.plus(SwarmTrial.REUNION)));
+            assertThat(Swarm.secrets(trial.cluster().awaitAllManagers(SwarmTrial.RAFT)))
                     .contains("later");
             trial.assertForces(1);
         });
@@ -255,7 +255,7 @@ class SwarmMatrixSoakTest {
                     "node", "update", "--label-add", "disk=ssd", first.host().name());
             trial.agent(first).process().kill();
             first.kill();
-            QuorumLoss.awaitHealed(trial, second, second.host().link().mend());
+            QuorumLoss.awaitHealed(trial, second, second.host().link().restore());
             trial.powerOn(List.of(first));
             SwarmCluster.awaitLeader(List.of(first), SwarmTrial.RAFT);
             Await.until(
@@ -268,7 +268,7 @@ class SwarmMatrixSoakTest {
                                     .contains("they differ in node")));
             first.docker("node", "update", "--label-rm", "disk", first.host().name());
             Instant both = Instant.now();
-            trial.assertKept(trial.cluster().awaitWhole(SwarmTrial.REUNION.plus(SwarmTrial.RAFT)));
+            trial.assertKept(trial.cluster().awaitAllManagers(SwarmTrial.REUNION.plus(SwarmTrial.RAFT)));
             trial.took("whole", both);
             trial.assertForces(2);
         });
@@ -286,7 +286,7 @@ class SwarmMatrixSoakTest {
             master.pause();
             lab.awaitSoleHolder(trial.manager(2).host(), Router.VIP, Duration.ofSeconds(70));
             master.resume();
-            trial.assertWholeAgain(Instant.now());
+            trial.assertRecovered(Instant.now());
             trial.assertForces(0);
         });
     }
@@ -338,8 +338,8 @@ class SwarmMatrixSoakTest {
             SwarmCluster.awaitLeader(survivors, SwarmTrial.RAFT);
             SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
             trial.assertForces(1);
-            lost.forEach(engine -> engine.host().link().mend());
-            trial.assertWholeAgain(Instant.now());
+            lost.forEach(engine -> engine.host().link().restore());
+            trial.assertRecovered(Instant.now());
             trial.assertForces(1);
         });
     }
@@ -357,10 +357,10 @@ class SwarmMatrixSoakTest {
                     "m1 to expect m2 back",
                     SwarmTrial.REUNION,
                     () -> trial.agent(survivor).command("status", "localhost").contains("was shut down"));
-            trial.giveForcesTheirTime();
-            leaving.host().link().mend();
+            trial.waitOutHold();
+            leaving.host().link().restore();
             trial.powerOn(List.of(leaving));
-            trial.assertWholeAgain(Instant.now());
+            trial.assertRecovered(Instant.now());
             trial.assertForces(0);
         });
     }
@@ -376,8 +376,8 @@ class SwarmMatrixSoakTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @EnumSource(SickManager.class)
-    void aManagerThatCantTakePartComesBackByItself(SickManager sick, Lab lab) throws Exception {
+    @EnumSource(ManagerFault.class)
+    void aManagerThatCantTakePartComesBackByItself(ManagerFault sick, Lab lab) throws Exception {
         SwarmTrial.run(sick.text, lab, Setup.of(3), sick);
     }
 
@@ -391,23 +391,23 @@ class SwarmMatrixSoakTest {
                 trial -> {
                     Dockerd engine = trial.manager(3);
                     trial.configure(engine, "heal.rejoin = off");
-                    SickManager.DAMAGED.sicken(trial, engine);
+                    ManagerFault.DAMAGED.breakNode(trial, engine);
                     engine.restart(trial.lab());
                     trial.agent(engine).awaitSwarmState("BROKEN", SwarmTrial.RAFT);
                     trial.followAdvice(engine);
-                    trial.cluster().awaitWhole(SwarmTrial.REUNION);
+                    trial.cluster().awaitAllManagers(SwarmTrial.REUNION);
                     trial.assertForces(0);
                     trial.assertKept(engine);
                 });
     }
 
-    static Stream<Arguments> sickNetworks() {
-        return with(SickNetwork.values(), 2, 3);
+    static Stream<Arguments> networkFaults() {
+        return with(NetworkFault.values(), 2, 3);
     }
 
     @ParameterizedTest(name = "{0}, {1} managers")
     @MethodSource("sickNetworks")
-    void aSickNetworkLeavesOneLeader(SickNetwork network, int managers, Lab lab) throws Exception {
+    void aSickNetworkLeavesOneLeader(NetworkFault network, int managers, Lab lab) throws Exception {
         run(network.text, lab, Setup.of(managers), network);
     }
 
@@ -428,8 +428,8 @@ class SwarmMatrixSoakTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @EnumSource(SickEngine.class)
-    void aSickEngineMisleadsNobody(SickEngine engine, Lab lab) throws Exception {
+    @EnumSource(EngineFault.class)
+    void aSickEngineMisleadsNobody(EngineFault engine, Lab lab) throws Exception {
         run(engine.text, lab, Setup.of(3).withProxies(), engine);
     }
 

@@ -52,14 +52,14 @@ class SwarmStatesTest {
     @Test
     void anEngineThatIsNotInstalledIsDown(Lab lab) {
         Host a = lab.host("a");
-        refusesToHeal(lab, a, "unix://" + a.folder() + "/nowhere.sock", "engine-down");
+        refusesToHeal(lab, a, "unix://" + a.folder() + "/nowhere.sock", "docker-unavailable");
     }
 
     @Test
     void aSocketThatNobodyServesIsDown(Lab lab) throws IOException {
         Host a = lab.host("a");
         Path socket = deadSocket(a);
-        refusesToHeal(lab, a, "unix://" + socket, "engine-down");
+        refusesToHeal(lab, a, "unix://" + socket, "docker-unavailable");
     }
 
     /** A socket file without a listener: what a killed engine leaves. */
@@ -76,7 +76,7 @@ class SwarmStatesTest {
     void aPathThatIsNoSocketIsDown(Lab lab) throws IOException {
         Host a = lab.host("a");
         Path folder = Files.createDirectory(a.folder().resolve("folder.sock"));
-        refusesToHeal(lab, a, "unix://" + folder, "engine-down");
+        refusesToHeal(lab, a, "unix://" + folder, "docker-unavailable");
     }
 
     @Test

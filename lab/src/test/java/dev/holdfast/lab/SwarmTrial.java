@@ -60,7 +60,7 @@ final class SwarmTrial {
 
     /** What happens in a trial; may fail as any test does. */
     @FunctionalInterface
-    interface Story {
+    interface Scenario {
         void tell(SwarmTrial trial) throws Exception;
     }
 
@@ -104,11 +104,11 @@ final class SwarmTrial {
     }
 
     /** Runs a trial and notes what came of it. */
-    static void run(String name, Lab lab, Setup setup, Story story) throws Exception {
+    static void run(String name, Lab lab, Setup setup, Scenario scenario) throws Exception {
         SwarmTrial trial = new SwarmTrial(lab, setup);
         String result = "ok";
         try {
-            story.tell(trial);
+            scenario.tell(trial);
             trial.assertServed();
             trial.assertNoNeedlessRestart();
         } catch (Throwable e) {
@@ -135,7 +135,7 @@ final class SwarmTrial {
         List<Dockerd> leaders = client == null ? List.of() : lastLeaders();
         if (client != null && leaders.size() == 1) {
             Instant since = Instant.now();
-            client.awaitWhole(leaders.getFirst(), REUNION);
+            client.awaitAllManagers(leaders.getFirst(), REUNION);
             took("services", since);
         }
     }
@@ -146,9 +146,9 @@ final class SwarmTrial {
         agents.forEach((engine, agent) -> agent.host()
                 .read("state/heal-journal.jsonl")
                 .lines()
-                .filter(line -> line.contains("\"event\":\"before\"") && line.contains("restart-engine"))
+                .filter(line -> line.contains("\"event\":\"before\"") && line.contains("restart-docker"))
                 .forEach(line -> {
-                    remark("restart-engine on %s: %s"
+                    remark("restart-docker on %s: %s"
                             .formatted(
                                     engine.host().name(), line.replaceFirst(".*\"detail\":\"([^\"]{0,80}).*", "$1")));
                     assertThat(cluster.forceCalls())
@@ -391,7 +391,7 @@ final class SwarmTrial {
     // ---- what must hold
 
     /** Goes on only after whoever wanted to force has had the time to: the hold, and some looks at the engine. */
-    void giveForcesTheirTime() {
+    void waitOutHold() {
         long forces = cluster.forceCalls();
         pass(hold().plusSeconds(6));
         assertThat(cluster.forceCalls()).as("force calls after the hold").isEqualTo(forces);
@@ -424,8 +424,8 @@ final class SwarmTrial {
     }
 
     /** Waits for the full number of managers behind one leader, with everything in it, and notes how long it took. */
-    void assertWholeAgain(Instant since) {
-        Dockerd leader = cluster.awaitWhole(REUNION.minus(Duration.between(since, Instant.now())));
+    void assertRecovered(Instant since) {
+        Dockerd leader = cluster.awaitAllManagers(REUNION.minus(Duration.between(since, Instant.now())));
         took("whole", since);
         assertKept(leader);
     }
@@ -438,7 +438,7 @@ final class SwarmTrial {
     /** The services of the whole Swarm. A returning manager may start an election, during which no engine lists any. */
     List<String> services() {
         return Await.value("a leader to list the services", RAFT, () -> {
-            List<String> names = Swarm.services(cluster.awaitWhole(RAFT));
+            List<String> names = Swarm.services(cluster.awaitAllManagers(RAFT));
             return names.isEmpty() ? null : names;
         });
     }

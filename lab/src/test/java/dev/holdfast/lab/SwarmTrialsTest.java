@@ -19,7 +19,7 @@ class SwarmTrialsTest {
     void aQuorumThatLivesIsLeftAlone(Lab lab) throws Exception {
         SwarmTrial.run("leader's engine killed, then another host deaf", lab, Setup.of(3), trial -> {
             LeaderLoss.KILLED.tell(trial);
-            SickNetwork.DEAF.tell(trial);
+            NetworkFault.DEAF.tell(trial);
         });
     }
 
@@ -35,7 +35,7 @@ class SwarmTrialsTest {
             trial.agent(only).restart();
             SwarmCluster.awaitLeader(List.of(only), SwarmTrial.RAFT);
             trial.agent(only).awaitSwarmState("HAS_LEADER", SwarmTrial.SOON);
-            trial.giveForcesTheirTime();
+            trial.waitOutHold();
             trial.assertForces(1);
             trial.assertKept(only);
         });
@@ -45,7 +45,7 @@ class SwarmTrialsTest {
     void whatNoForceMendsIsLeftAlone(Lab lab) throws Exception {
         SwarmTrial.run("a zombie, then a locked manager", lab, Setup.of(1), trial -> {
             NoSwarmToHeal.ADDRESS_CHANGED.tell(trial);
-            NoSwarmToHeal.ZOMBIE.tell(trial);
+            NoSwarmToHeal.NODE_ID_LOST.tell(trial);
             NoSwarmToHeal.LOCKED.tell(trial);
             assertThat(trial.attempts()).as("force calls in the journals").isZero();
         });

@@ -62,7 +62,7 @@ class SwitchFromKeepalivedTest {
                     () -> host.run("holdfast", "status", "localhost").out().contains("HAS_LEADER"));
         }
         lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
-        assertThat(swarm.awaitWhole(SOON)).isEqualTo(first);
+        assertThat(swarm.awaitAllManagers(SOON)).isEqualTo(first);
 
         first.host().link().unplug();
 
@@ -70,7 +70,7 @@ class SwitchFromKeepalivedTest {
         SwarmCluster.awaitLeader(List.of(second, third), SOON);
         Await.holdsFor("no force", Duration.ofSeconds(30), () -> swarm.forceCalls() == 0);
         first.host().link().plug();
-        swarm.awaitWhole(HEALED);
+        swarm.awaitAllManagers(HEALED);
         lab.awaitSoleHolder(first.host(), Router.VIP, HEALED);
         assertThat(swarm.forceCalls()).isZero();
 
@@ -105,7 +105,7 @@ class SwitchFromKeepalivedTest {
         lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
 
         assertThat(host.run("holdfast", "status").out()).contains("MASTER").doesNotContain("error", "DOCKER_DOWN");
-        assertThat(host.run("holdfast", "doctor").out()).doesNotContain("error", "docker-", "keepalived-beside");
+        assertThat(host.run("holdfast", "doctor").out()).doesNotContain("error", "docker-", "keepalived-conflict");
 
         host.run("systemctl", "enable", "keepalived").orThrow();
         assertThat(host.run("holdfast", "doctor").out()).contains("keepalived is still enabled");

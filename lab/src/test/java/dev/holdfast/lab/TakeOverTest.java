@@ -76,9 +76,9 @@ class TakeOverTest {
                 .isBetween(masterDown.minusMillis(20), masterDown.plus(NOISE));
         assertThat(lab.holders(Router.VIP)).as("a is cut off and cannot know").containsExactly(a, b);
 
-        Instant mended = a.link().mend();
+        Instant restored = a.link().restore();
         lab.awaitSoleHolder(a, Router.VIP, SOON);
-        assertThat(watch.longestOverlapSince(mended))
+        assertThat(watch.longestOverlapSince(restored))
                 .as("two holders after mending: %s", watch.holdings())
                 .isLessThan(Duration.ofMillis(mode.intervalMillis).plus(NOISE));
         if (first == Program.HOLDFAST && second == Program.HOLDFAST) {
@@ -119,10 +119,10 @@ class TakeOverTest {
             // chance.
             Duration anyPhase = Duration.ofMillis(100 + random.nextInt(100));
             Await.holdsFor("b holds the address", anyPhase, () -> b.holds(Router.VIP));
-            Instant mended = a.link().mend();
+            Instant restored = a.link().restore();
             Await.until("answers of a", SOON, () -> probe.answering().equals(Optional.of("a")));
             // A client that nobody tells where the address is goes on asking the old host for more than 5 s.
-            assertThat(probe.longestGapSince(mended).length())
+            assertThat(probe.longestGapSince(restored).length())
                     .as("round %d: without an answer after mending", round)
                     .isLessThan(Duration.ofMillis(Mode.V3_FAST.intervalMillis).plus(NOISE));
         }

@@ -116,16 +116,16 @@ class ViewsAgreeTest {
             assertAllViewsSay(agents);
 
             trial.manager(1).host().link().cut();
-            assertAllViewsSay(agents.subList(0, 2), "host-silent", "no-manager-may-fail", "node-down");
+            assertAllViewsSay(agents.subList(0, 2), "host-unreachable", "no-manager-may-fail", "node-down");
 
             trial.manager(2).host().link().cut();
             last.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
-            assertAllViewsSay(List.of(last), "host-silent", "nobody-takes-over", "swarm-no-leader");
+            assertAllViewsSay(List.of(last), "host-unreachable", "nobody-takes-over", "swarm-no-leader");
 
             trial.cluster().gateway().link().cut();
             trial.configure(trial.manager(3), "");
             last.awaitRefusal("witness-silent", SwarmTrial.RAFT);
-            assertAllViewsSay(List.of(last), "host-silent", "nobody-takes-over", "swarm-no-leader", "healing-blocked");
+            assertAllViewsSay(List.of(last), "host-unreachable", "nobody-takes-over", "swarm-no-leader", "healing-blocked");
             assertThat(last.command("status"))
                     .contains("m3 is cut off from the network", "no answer from m1 and m2", "witness")
                     .doesNotContain("rpc error");

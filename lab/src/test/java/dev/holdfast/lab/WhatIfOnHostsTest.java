@@ -75,7 +75,7 @@ class WhatIfOnHostsTest {
 
             lost.forEach(host -> host.link().cut());
             awaitHolders(lab, forecast, lost);
-            lost.forEach(host -> host.link().mend());
+            lost.forEach(host -> host.link().restore());
         }
     }
 
@@ -129,7 +129,7 @@ class WhatIfOnHostsTest {
             Supplier<Set<String>> withoutTask = () -> Stream.of("pinned", "free", "web")
                     .filter(name -> !runs(name, left))
                     .collect(Collectors.toSet());
-            trial.giveForcesTheirTime();
+            trial.waitOutHold();
             Await.untilEqual("services without a task", SwarmTrial.REUNION, withoutTask, stopped);
             trial.assertForces(plan.equals("force") ? 1 : 0);
         });

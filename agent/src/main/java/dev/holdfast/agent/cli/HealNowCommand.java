@@ -9,9 +9,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Implements {@code holdfast heal now}, with which an operator forces a new Swarm cluster from this host
- * ({@code docker swarm init --force-new-cluster}) without waiting for automatic healing. The command prints a
- * preview and asks for confirmation first.
+ * Implements {@code holdfast heal now}, with which an operator forces a new Swarm cluster from this host without
+ * waiting for automatic healing. The command prints a preview and asks for confirmation first.
  */
 record HealNowCommand(Output output) implements Subcommand {
     private static final Duration PREVIEW_TIMEOUT = Duration.ofSeconds(100);

@@ -31,7 +31,7 @@ record SignCommand(Output output) implements Subcommand {
             HostReport status = agent.send("status", HostReport.class);
             String members = Stream.concat(
                             Stream.of(status.node()),
-                            status.peers().peers().stream().flatMap(peer -> peer.name().stream()))
+                            status.peers().agents().stream().flatMap(peer -> peer.name().stream()))
                     .collect(Collectors.joining(", "));
             output.out()
                     .println("Joined: " + members

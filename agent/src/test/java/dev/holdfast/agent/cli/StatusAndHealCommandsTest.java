@@ -50,8 +50,8 @@ class StatusAndHealCommandsTest {
             {"result": "failure", "detail": "the engine answered 500", "reason": "quorum-lost", "explanation": ""}""";
     /** The healer's maintenance of the Swarm's managers: a rejoin is waiting for its grace period. */
     private static final String MANAGERS = """
-            {"mode": "on", "wanted": 3, "repairs": {}, "tasks": [
-              {"task": "rejoin", "plan": "wait", "reason": "grace", "explanation": "two minutes",
+            {"rules": [
+              {"name": "rejoin", "plan": "wait", "reason": "grace", "explanation": "two minutes",
                "waitingUntil": "2020-01-01T00:02:00Z"}]}""";
     /** A Swarm without a leader, which the healer would force if its policy were not "observe". */
     private static final String SWARM = """
@@ -59,7 +59,7 @@ class StatusAndHealCommandsTest {
              "policy": "observe",
              "plan": "would-force", "reason": "quorum-lost", "explanation": "new cluster", "attempts": 1,
              "lastForce": {"at": "2020-01-01T00:00:00Z", "result": "failure"},
-             "diagnosis": {"reason": "engine-stuck", "text": "it is stuck", "steps": ["systemctl restart docker"]},
+             "diagnosis": {"reason": "docker-stuck", "text": "it is stuck", "steps": ["systemctl restart docker"]},
              "refusals": {"witness-silent": 2}, "managers": []}""";
 
     private static final String HOST_STATUS = """
@@ -67,7 +67,7 @@ class StatusAndHealCommandsTest {
               {"name": "VI_1", "state": "MASTER", "since": "2020-01-01T00:00:00Z", "reason": "r", "priority": 100,
                "effectivePriority": 90, "vrid": 51, "addresses": ["10.0.0.70/24"], "heldAddresses": ["10.0.0.70/24"]}]}""";
     private static final String HEAL_STATUS = """
-            {"node": "a", "swarm": %s, "managers": %s}
+            {"node": "a", "swarm": %s, "repairs": %s}
             """.formatted(SWARM, MANAGERS);
     /** This host "a" and its peer "b" are both MASTER, and a third host is unreachable. */
     private static final String CLUSTER_STATUS = """
@@ -219,7 +219,7 @@ class StatusAndHealCommandsTest {
                         "Policy: observe\n",
                         "Now: would force [quorum-lost]: new cluster\n",
                         "Next: nothing, because the policy is observe",
-                        "Problem of its Swarm node [engine-stuck]: it is stuck\n",
+                        "Problem of its Swarm node [docker-stuck]: it is stuck\n",
                         "Forces: 1 in a row; the last one ",
                         "Refused since the start: witness-silent 2\n",
                         "Repairs:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n");

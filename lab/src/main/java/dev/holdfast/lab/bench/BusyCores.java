@@ -33,11 +33,11 @@ record BusyCores() implements Figure {
             Running master = pair.launchHigh();
             Running backup = pair.launchLow();
             pair.awaitSettled();
-            Mishaps before = Mishaps.of(master, backup);
+            Anomalies before = Anomalies.of(master, backup);
             List<LabProcess> loops = busyLoops(pair.low());
             Pair.pass(plan.busy());
             loops.forEach(LabProcess::close);
-            Mishaps happened = Mishaps.of(master, backup).minus(before);
+            Anomalies happened = Anomalies.of(master, backup).minus(before);
             return Map.of("taken", Reading.of(happened.taken()), "left", Reading.of(happened.left()));
         }
     }

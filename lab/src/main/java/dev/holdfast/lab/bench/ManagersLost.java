@@ -155,7 +155,7 @@ record ManagersLost(int managers, int lost) implements Figure {
         }
         Duration rest = CUT.minus(Duration.between(cut, Instant.now()));
         Pair.pass(rest.isPositive() ? rest : Duration.ZERO);
-        gone.forEach(engine -> engine.host().link().mend());
+        gone.forEach(engine -> engine.host().link().restore());
         Pair.pass(watch);
         List<Dockerd> leaders = SwarmCluster.leaders(cluster.managers());
         return new Trial(

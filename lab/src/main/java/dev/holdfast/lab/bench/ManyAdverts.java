@@ -45,7 +45,7 @@ record ManyAdverts() implements Figure {
             pair.awaitSettled();
             Running backup = pair.launchLow();
             Pair.pass(WARM_UP);
-            Mishaps before = Mishaps.of(master, backup);
+            Anomalies before = Anomalies.of(master, backup);
             Usage masterBefore = master.usage();
             Usage backupBefore = backup.usage();
             long sentBefore = framesSent(pair.high());
@@ -55,7 +55,7 @@ record ManyAdverts() implements Figure {
             double cpuMaster = master.usage().percentOfACoreSince(masterBefore, seconds);
             double cpuBackup = backup.usage().percentOfACoreSince(backupBefore, seconds);
             double rate = (framesSent(pair.high()) - sentBefore) / seconds;
-            Mishaps happened = Mishaps.of(master, backup).minus(before);
+            Anomalies happened = Anomalies.of(master, backup).minus(before);
             return Map.of(
                     "taken", Reading.of(happened.taken()),
                     "left", Reading.of(happened.left()),

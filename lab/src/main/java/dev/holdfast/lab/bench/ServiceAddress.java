@@ -49,7 +49,7 @@ record ServiceAddress() implements Figure {
                     contender == Contender.HOLDFAST ? startAgents(site) : startKeepalived(site);
             List<Double> gaps = new ArrayList<>();
             for (int i = 0; i < plan.handOvers(); i++) {
-                site.awaitWhole();
+                site.awaitAllManagers();
                 gaps.add((double) site.crash().longestGap().toMillis());
             }
             Map<String, Reading> readings = new HashMap<>();

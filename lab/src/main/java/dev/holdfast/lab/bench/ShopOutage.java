@@ -1,7 +1,7 @@
 package dev.holdfast.lab.bench;
 
 import dev.holdfast.lab.Lab;
-import dev.holdfast.lab.shop.Keeper;
+import dev.holdfast.lab.shop.FailoverTool;
 import dev.holdfast.lab.shop.ShopEvent;
 import dev.holdfast.lab.shop.ShopResult;
 import dev.holdfast.lab.shop.ShopTrial;
@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * The shop loses two of its three hosts, the MASTER among them, for the same time under each keeper. Each figure has two lines, which
+ * The shop loses two of its three hosts, the MASTER among them, for the same time under each tool. Each figure has two lines, which
  * set the same run of Holdfast against keepalived alone and against keepalived with the script.
  */
 record ShopOutage(ShopEvent event) implements Figure {
@@ -23,12 +23,12 @@ record ShopOutage(ShopEvent event) implements Figure {
     /** The script runs only on a host that becomes MASTER. */
     private static final int ROUND_THAT_LOSES_THE_MASTER = 1;
 
-    private static final List<Keeper> RIVALS = List.of(Keeper.KEEPALIVED, Keeper.SCRIPT);
+    private static final List<FailoverTool> RIVALS = List.of(FailoverTool.KEEPALIVED, FailoverTool.SCRIPT);
     private static final String SILENT = "a store did not answer in the end";
 
     private record Line(String key, String label, String unit, Goal goal, Function<ShopResult, Reading> reading) {
-        Metric against(Keeper rival) {
-            boolean script = rival == Keeper.SCRIPT;
+        Metric against(FailoverTool rival) {
+            boolean script = rival == FailoverTool.SCRIPT;
             return new Metric(
                     key + (script ? "-script" : "-alone"),
                     label + (script ? " (keepalived with the script)" : " (keepalived alone)"),
@@ -49,13 +49,13 @@ record ShopOutage(ShopEvent event) implements Figure {
             without(Store.POSTGRES));
 
     private static Reading lost(ShopResult result) {
-        int lost = result.sum(fate -> fate.writes().lost());
+        int lost = result.sum(outcome -> outcome.writes().lost());
         if (result.stores().size() < Store.values().length) {
             return lost == 0 ? Reading.none(SILENT) : Reading.of(lost).noting("at least: " + SILENT);
         }
         return Reading.of(lost)
                 .noting("of %d acknowledged"
-                        .formatted(result.sum(fate -> fate.writes().acknowledged())));
+                        .formatted(result.sum(outcome -> outcome.writes().acknowledged())));
     }
 
     private static Line without(Store store) {
@@ -92,7 +92,7 @@ record ShopOutage(ShopEvent event) implements Figure {
     @Override
     public Map<String, Reading> measure(Contender contender, Plan plan) {
         List<ShopResult> results = contender == Contender.HOLDFAST
-                ? Collections.nCopies(RIVALS.size(), trial(Keeper.HOLDFAST))
+                ? Collections.nCopies(RIVALS.size(), trial(FailoverTool.HOLDFAST))
                 : RIVALS.parallelStream().map(this::trial).toList();
         Map<String, Reading> readings = new HashMap<>();
         for (Line line : LINES) {
@@ -103,10 +103,10 @@ record ShopOutage(ShopEvent event) implements Figure {
         return readings;
     }
 
-    private ShopResult trial(Keeper keeper) {
+    private ShopResult trial(FailoverTool tool) {
         try (Lab lab = Lab.create("bench")) {
             return ShopTrial.run(
-                    lab, new ShopTrial.Setup(event, keeper, ROUND_THAT_LOSES_THE_MASTER, false, Optional.of(OUTAGE)));
+                    lab, new ShopTrial.Setup(event, tool, ROUND_THAT_LOSES_THE_MASTER, false, Optional.of(OUTAGE)));
         }
     }
 }

@@ -92,7 +92,7 @@ final class SilentCut {
                 .orElseThrow()
                 .at()
                 .plus(masterDown);
-        master.link().mend();
+        master.link().restore();
         return new Trial(millis(due, first.at()), millis(due, announced.at()));
     }
 

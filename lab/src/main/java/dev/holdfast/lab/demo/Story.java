@@ -242,12 +242,12 @@ final class Story {
         timeline.letWatch(TIME_TO_WATCH);
         before = Instant.now();
         events.put(first + " came back", before);
-        Instant mended = first.link().mend();
+        Instant restored = first.link().restore();
         timeline.event(style.good(style.sign("⚭", "+") + " ") + "the network of " + name(first) + " is mended");
         lab.awaitSoleHolder(first, VIP, SOON);
         awaitAnswers(client, first);
         Probe.Gap back = client.longestGapSince(before);
-        Duration twice = watch.longestOverlapSince(mended);
+        Duration twice = watch.longestOverlapSince(restored);
         timeline.event(name(first) + " takes it back; two hosts held it for " + twice.toMillis()
                 + " ms, the client missed " + millis(back));
         timeline.letWatch(TIME_TO_WATCH);
@@ -369,7 +369,7 @@ final class Story {
     private void comeBack(Host first, Host second) {
         timeline.chapter("4. The lost host comes back");
         events.put(first + " came back, and into the Swarm", Instant.now());
-        first.link().mend();
+        first.link().restore();
         timeline.event(style.good(style.sign("⚭", "+") + " ") + "the network of " + name(first) + " is mended");
         timeline.note(
                 "Docker lets it rejoin by itself, which takes about a minute. Holdfast waits and forces nothing.");
@@ -467,7 +467,7 @@ final class Story {
             timeline.print("  its Swarm        docker -H " + engine(first).url() + " node ls");
         }
         timeline.print("  cut it off       " + first.link().cutCommand());
-        timeline.print("  mend it          " + first.link().mendCommand());
+        timeline.print("  mend it          " + first.link().restoreCommand());
         timeline.print("The other hosts: "
                 + String.join(", ", hosts.stream().skip(1).map(Host::namespace).toList()) + ".");
         timeline.print("Remove all of it with Ctrl-C here, or with ./dev demo --clean.");

@@ -14,27 +14,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** The hosts of a Swarm as machines: each runs an engine and a {@link Keeper}, and has a power switch. */
+/** The hosts of a Swarm as machines: each runs an engine and a {@link FailoverTool}, and has a power switch. */
 final class Machines {
     private static final Duration LIMIT = Duration.ofSeconds(90);
 
     private final SwarmCluster cluster;
-    private final Keeper keeper;
+    private final FailoverTool tool;
     private final Map<Dockerd, AgentProcess> agents = new HashMap<>();
-    private final Map<Dockerd, LabProcess> keepers = new HashMap<>();
+    private final Map<Dockerd, LabProcess> tools = new HashMap<>();
 
-    /** Starts the keepers. The keys are appended to what {@code init} and {@code join} write. */
-    Machines(SwarmCluster cluster, Keeper keeper, String keys) {
+    /** Starts the tools. The keys are appended to what {@code init} and {@code join} write. */
+    Machines(SwarmCluster cluster, FailoverTool tool, String keys) {
         this.cluster = cluster;
-        this.keeper = keeper;
+        this.tool = tool;
         AgentCluster joined = new AgentCluster();
         for (Dockerd engine : cluster.engines()) {
-            if (keeper == Keeper.HOLDFAST) {
+            if (tool == FailoverTool.HOLDFAST) {
                 // All times and policies are the defaults.
                 agents.put(engine, joined.add(engine, keys));
-                keepers.put(engine, agent(engine).process());
+                tools.put(engine, agent(engine).process());
             } else {
-                startKeeper(engine);
+                startTool(engine);
             }
         }
         cluster.lab().awaitSoleHolder(cluster.managers().getFirst().host(), AgentCluster.VIP, LIMIT);
@@ -44,30 +44,30 @@ final class Machines {
         return Objects.requireNonNull(agents.get(engine));
     }
 
-    LabProcess keeperOf(Dockerd engine) {
-        return Objects.requireNonNull(keepers.get(engine));
+    LabProcess toolOf(Dockerd engine) {
+        return Objects.requireNonNull(tools.get(engine));
     }
 
-    void startKeeper(Dockerd engine) {
-        launchKeeper(engine);
-        awaitKeeper(engine);
+    void startTool(Dockerd engine) {
+        launchTool(engine);
+        awaitTool(engine);
     }
 
-    private void awaitKeeper(Dockerd engine) {
-        if (keeper == Keeper.HOLDFAST) {
+    private void awaitTool(Dockerd engine) {
+        if (tool == FailoverTool.HOLDFAST) {
             agent(engine).awaitUp();
         }
     }
 
-    private void launchKeeper(Dockerd engine) {
-        if (keeper == Keeper.HOLDFAST) {
+    private void launchTool(Dockerd engine) {
+        if (tool == FailoverTool.HOLDFAST) {
             agent(engine).relaunch();
-            keepers.put(engine, agent(engine).process());
+            tools.put(engine, agent(engine).process());
         } else {
             int priority = 100 - 10 * cluster.engines().indexOf(engine);
-            keepers.put(
+            tools.put(
                     engine,
-                    Keepalived.launchBeside(engine, priority, keeper == Keeper.SCRIPT)
+                    Keepalived.launchBeside(engine, priority, tool == FailoverTool.SCRIPT)
                             .process());
         }
     }
@@ -84,8 +84,8 @@ final class Machines {
 
     /** In the order of systemd. */
     void shutDown(Dockerd engine) {
-        keeperOf(engine).signal("TERM");
-        keeperOf(engine).awaitExit(LIMIT);
+        toolOf(engine).signal("TERM");
+        toolOf(engine).awaitExit(LIMIT);
         engine.stop();
         powerOff(List.of(engine));
     }
@@ -94,7 +94,7 @@ final class Machines {
         // The cables first: a host without power closes no connection.
         engines.forEach(engine -> engine.host().link().cut());
         for (Dockerd engine : engines) {
-            keeperOf(engine).close();
+            toolOf(engine).close();
             engine.kill();
             Host host = engine.host();
             for (String address : List.of(AgentCluster.VIP, Examples.ADDRESS)) {
@@ -105,12 +105,12 @@ final class Machines {
     }
 
     void powerOn(List<Dockerd> engines) {
-        engines.forEach(engine -> engine.host().link().mend());
+        engines.forEach(engine -> engine.host().link().restore());
         engines.forEach(engine -> engine.relaunch(cluster.lab()));
         for (Dockerd engine : engines) {
             engine.awaitAnswer();
-            launchKeeper(engine);
+            launchTool(engine);
         }
-        engines.forEach(this::awaitKeeper);
+        engines.forEach(this::awaitTool);
     }
 }

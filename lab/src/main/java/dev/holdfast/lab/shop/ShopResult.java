@@ -14,7 +14,7 @@ import java.util.function.ToIntFunction;
  * @param withoutCatalog all gaps together
  * @param without how long each store took no orders
  * @param stores lacks a store that did not answer in the end
- * @param failures empty if the keeper did all that Holdfast promises
+ * @param failures empty if the tool did all that Holdfast promises
  */
 public record ShopResult(
         String engine,
@@ -22,20 +22,20 @@ public record ShopResult(
         Optional<Duration> healed,
         Duration withoutCatalog,
         Map<Store, Duration> without,
-        Map<Store, Fate> stores,
+        Map<Store, StoreOutcome> stores,
         List<String> failures) {
 
     /** Who started a store away from its data. */
     public enum Mover {
         NOBODY,
         SWARM,
-        KEEPER
+        TOOL
     }
 
     /** What became of one store. */
-    public record Fate(Orders.Count writes, Mover movedBy) {
+    public record StoreOutcome(Orders.Count writes, Mover movedBy) {
         /** All lost writes but those that a move by Swarm itself explains. */
-        int lostThroughKeeper() {
+        int lostThroughTool() {
             return movedBy == Mover.SWARM ? 0 : writes.lost();
         }
     }
@@ -46,7 +46,7 @@ public record ShopResult(
     }
 
     /** A figure of all stores together. */
-    public int sum(ToIntFunction<Fate> figure) {
+    public int sum(ToIntFunction<StoreOutcome> figure) {
         return stores.values().stream().mapToInt(figure).sum();
     }
 
@@ -54,13 +54,13 @@ public record ShopResult(
         StringBuilder text = new StringBuilder(
                 "Docker %s, forces %d; catalog %d s away".formatted(engine, forces, withoutCatalog.toSeconds()));
         healed.ifPresent(time -> text.append(", back after %d s".formatted(time.toSeconds())));
-        stores.forEach((store, fate) -> text.append("; %s %d s away, lost %d of %d%s"
+        stores.forEach((store, outcome) -> text.append("; %s %d s away, lost %d of %d%s"
                 .formatted(
                         store.service(),
                         without(store).toSeconds(),
-                        fate.writes().lost(),
-                        fate.writes().acknowledged(),
-                        fate.movedBy() == Mover.SWARM ? " (Swarm itself moved it)" : "")));
+                        outcome.writes().lost(),
+                        outcome.writes().acknowledged(),
+                        outcome.movedBy() == Mover.SWARM ? " (Swarm itself moved it)" : "")));
         failures.forEach(failure -> text.append("\n        ").append(failure));
         return text.toString();
     }

@@ -45,7 +45,7 @@ public final class ShopSoak implements Callable<Integer> {
     private int firstRound;
 
     @CommandLine.Option(names = "--with", description = "holdfast, keepalived or script")
-    private Keeper keeper = Keeper.HOLDFAST;
+    private FailoverTool tool = FailoverTool.HOLDFAST;
 
     @CommandLine.Option(names = "--constrained", description = "tie Redis to its host too")
     private boolean constrained;
@@ -93,15 +93,15 @@ public final class ShopSoak implements Callable<Integer> {
                 "%d of %d runs held. Of %d acknowledged writes, %d were lost through %s and %d through moves by Swarm itself. Logs: %s%n",
                 held,
                 runs,
-                sum(results, fate -> fate.writes().acknowledged()),
-                sum(results, ShopResult.Fate::lostThroughKeeper),
-                keeper.name().toLowerCase(Locale.ROOT),
-                sum(results, fate -> fate.writes().lost() - fate.lostThroughKeeper()),
+                sum(results, outcome -> outcome.writes().acknowledged()),
+                sum(results, ShopResult.StoreOutcome::lostThroughTool),
+                tool.name().toLowerCase(Locale.ROOT),
+                sum(results, outcome -> outcome.writes().lost() - outcome.lostThroughTool()),
                 logs);
         return held == runs ? 0 : 1;
     }
 
-    private static int sum(List<ShopResult> results, ToIntFunction<ShopResult.Fate> figure) {
+    private static int sum(List<ShopResult> results, ToIntFunction<ShopResult.StoreOutcome> figure) {
         return results.stream().mapToInt(result -> result.sum(figure)).sum();
     }
 
@@ -113,7 +113,7 @@ public final class ShopSoak implements Callable<Integer> {
         try (Lab lab = Lab.create("shop")) {
             try {
                 ShopResult result =
-                        ShopTrial.run(lab, new ShopTrial.Setup(event, keeper, round, constrained, Optional.empty()));
+                        ShopTrial.run(lab, new ShopTrial.Setup(event, tool, round, constrained, Optional.empty()));
                 System.out.printf(
                         "%-7s %s (%d s): %s%n",
                         result.failures().isEmpty() ? "ok" : "FAILED",

@@ -46,7 +46,7 @@ public final class ShopTrial {
      * @param constrained whether Redis has a constraint too, so that there is nothing to protect
      * @param outage how long the hosts stay away; if empty, until the shop is healed
      */
-    public record Setup(ShopEvent event, Keeper keeper, int round, boolean constrained, Optional<Duration> outage) {
+    public record Setup(ShopEvent event, FailoverTool tool, int round, boolean constrained, Optional<Duration> outage) {
         /** Whether PostgreSQL is lost too, and a service with an ingress port calls for an engine restart after the force. */
         boolean isHard() {
             return round % 4 >= 2;
@@ -68,7 +68,7 @@ public final class ShopTrial {
 
     private final List<String> failures = new ArrayList<>();
     private Instant begun = Instant.MAX;
-    private Instant mended = Instant.MAX;
+    private Instant restored = Instant.MAX;
     private Optional<Duration> healed = Optional.empty();
 
     private ShopTrial(Lab lab, Setup setup) {
@@ -93,7 +93,7 @@ public final class ShopTrial {
             survivor.docker(update(
                     "redis", "--constraint-add=node.hostname==" + layout.redis().host()));
         }
-        machines = new Machines(cluster, setup.keeper(), "");
+        machines = new Machines(cluster, setup.tool(), "");
         catalog = new PageReader(near, AgentCluster.VIP, "/" + Shop.CATALOG, Duration.ofMillis(500));
         lab.closeWithLab(catalog);
         Stream.of(Store.values()).forEach(store -> orders.put(store, new Orders(store, List.of(near, far))));
@@ -118,7 +118,7 @@ public final class ShopTrial {
     public static ShopResult run(Lab lab, Setup setup) {
         ShopTrial trial = setUp(lab, setup);
         pass(SETTLE);
-        trial.expect(trial::happen);
+        trial.expect(trial::injectEvent);
         trial.expect(trial::recover);
         return trial.judge();
     }
@@ -132,7 +132,7 @@ public final class ShopTrial {
         }
     }
 
-    private void happen() {
+    private void injectEvent() {
         begun = Instant.now();
         note("the event begins; the survivor is %s, redis is on %s, postgres on %s"
                 .formatted(
@@ -160,10 +160,10 @@ public final class ShopTrial {
 
     private void killAtTheForce() {
         survivor.awaitForceCall(LIMIT);
-        machines.keeperOf(survivor).close();
+        machines.toolOf(survivor).close();
         note("the agent is killed");
         pass(AGENT_RESTART);
-        machines.startKeeper(survivor);
+        machines.startTool(survivor);
     }
 
     private void partition() {
@@ -178,15 +178,15 @@ public final class ShopTrial {
             note("the majority has made a secret and changed the catalog");
             Objects.requireNonNull(orders.get(Store.REDIS)).awaitWrite(far, SOON);
         });
-        mended = Instant.now();
-        cluster.network().mend();
+        restored = Instant.now();
+        cluster.network().restore();
     }
 
     private void reboot(Dockerd engine) {
         note(engine.host() + " reboots");
         machines.shutDown(engine);
         machines.powerOn(List.of(engine));
-        cluster.awaitWhole(LIMIT);
+        cluster.awaitAllManagers(LIMIT);
         awaitServed();
     }
 
@@ -216,7 +216,7 @@ public final class ShopTrial {
     }
 
     private void recover() {
-        cluster.awaitWhole(LIMIT);
+        cluster.awaitAllManagers(LIMIT);
         note("three managers");
         pass(SETTLE);
         awaitServed();
@@ -235,7 +235,7 @@ public final class ShopTrial {
                 SOON,
                 () -> Set.copyOf(survivor.get("/nodes").findValuesAsText("Availability")),
                 Set.of("active")));
-        if (setup.event() == ShopEvent.PARTITION && setup.keeper() == Keeper.HOLDFAST) {
+        if (setup.event() == ShopEvent.PARTITION && setup.tool() == FailoverTool.HOLDFAST) {
             awaitDroppedNamed();
         }
     }
@@ -274,21 +274,21 @@ public final class ShopTrial {
     }
 
     private ShopResult judge() {
-        List<Blame.Step> actions = cluster.engines().stream()
-                .flatMap(engine -> steps(engine, engine.upheavals()))
+        List<MoveAttribution.Step> actions = cluster.engines().stream()
+                .flatMap(engine -> steps(engine, engine.disruptiveActions()))
                 .toList();
         note("forces, leaves and restarts: " + actions);
         if (!setup.event().needsForce() && !actions.isEmpty()) {
             failures.add("a force, leave or restart without need: " + actions);
         }
-        Blame blame = new Blame(
+        MoveAttribution blame = new MoveAttribution(
                 actions,
                 setup.event() == ShopEvent.PARTITION ? Set.of(survivor.host().name()) : Set.of(),
-                mended);
+                restored);
         Duration withoutCatalog = catalog.without(begun, Instant.now()).inAll();
         Map<Store, Duration> without = new EnumMap<>(Store.class);
         orders.forEach((store, written) -> without.put(store, written.without(near, begun)));
-        Map<Store, ShopResult.Fate> stores = new EnumMap<>(Store.class);
+        Map<Store, ShopResult.StoreOutcome> stores = new EnumMap<>(Store.class);
         orders.forEach((store, written) -> expect(() -> stores.put(store, judge(store, written, blame))));
         noteState();
         return new ShopResult(
@@ -301,27 +301,27 @@ public final class ShopTrial {
                 List.copyOf(failures));
     }
 
-    private ShopResult.Fate judge(Store store, Orders written, Blame blame) {
+    private ShopResult.StoreOutcome judge(Store store, Orders written, MoveAttribution blame) {
         near.write(store.service() + ".log", String.join("\n", written.log()));
         cluster.engines().stream()
                 .filter(engine -> Shop.hadTwoWriters(store, engine))
                 .forEach(engine -> failures.add(
                         "two writers on the volume of %s on %s".formatted(store.service(), engine.host())));
-        List<Blame.Step> moves = cluster.engines().stream()
+        List<MoveAttribution.Step> moves = cluster.engines().stream()
                 .filter(engine -> !engine.equals(layout.home(store)))
                 .flatMap(engine -> steps(engine, Shop.starts(store, engine)))
                 .toList();
         ShopResult.Mover mover = moves.isEmpty() ? ShopResult.Mover.NOBODY : ShopResult.Mover.SWARM;
-        if (moves.stream().anyMatch(blame::isOnKeeper)) {
-            mover = ShopResult.Mover.KEEPER;
+        if (moves.stream().anyMatch(blame::isCausedByTool)) {
+            mover = ShopResult.Mover.TOOL;
             failures.add("%s started without its data after a force, leave or restart: %s"
                     .formatted(store.service(), moves));
         }
-        ShopResult.Fate fate = new ShopResult.Fate(count(store, written), mover);
-        if (fate.lostThroughKeeper() > 0) {
-            failures.add("%s lost %d acknowledged writes".formatted(store.service(), fate.lostThroughKeeper()));
+        ShopResult.StoreOutcome outcome = new ShopResult.StoreOutcome(count(store, written), mover);
+        if (outcome.lostThroughTool() > 0) {
+            failures.add("%s lost %d acknowledged writes".formatted(store.service(), outcome.lostThroughTool()));
         }
-        return fate;
+        return outcome;
     }
 
     private Orders.Count count(Store store, Orders written) {
@@ -334,14 +334,14 @@ public final class ShopTrial {
         }
     }
 
-    private Stream<Blame.Step> steps(Dockerd engine, List<Instant> times) {
+    private Stream<MoveAttribution.Step> steps(Dockerd engine, List<Instant> times) {
         return times.stream()
                 .filter(begun::isBefore)
-                .map(at -> new Blame.Step(engine.host().name(), at));
+                .map(at -> new MoveAttribution.Step(engine.host().name(), at));
     }
 
     private void noteState() {
-        if (setup.keeper() == Keeper.HOLDFAST) {
+        if (setup.tool() == FailoverTool.HOLDFAST) {
             note("status of " + survivor.host() + ":\n" + Machines.status(survivor.host()));
         }
         note("tasks:\n"

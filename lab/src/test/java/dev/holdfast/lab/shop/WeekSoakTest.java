@@ -124,7 +124,7 @@ class WeekSoakTest {
 
         orders.forEach(this::checkData);
         cluster.engines()
-                .forEach(engine -> softly.assertThat(engine.upheavals())
+                .forEach(engine -> softly.assertThat(engine.disruptiveActions())
                         .as("forces, leaves and restarts by the agent of %s", engine.host())
                         .isEmpty());
         System.out.println(holdfast("status") + holdfast("history"));
@@ -136,7 +136,7 @@ class WeekSoakTest {
         first = cluster.managers().getFirst();
         first.docker("service", "rm", "web");
         AlertReceiver.start(cluster.gateway(), lab, messages::add);
-        machines = new Machines(cluster, Keeper.HOLDFAST, AlertReceiver.KEYS);
+        machines = new Machines(cluster, FailoverTool.HOLDFAST, AlertReceiver.KEYS);
         holdfast("address", "allow", Examples.ADDRESS);
         String mounts = Shop.programMounts().entrySet().stream()
                 .map(mount -> "\"%s:%s:ro\"".formatted(mount.getValue(), mount.getKey()))
@@ -184,7 +184,7 @@ class WeekSoakTest {
     private void restartAgent(Dockerd engine) {
         machines.agent(engine).terminate();
         
-        machines.startKeeper(engine);
+        machines.startTool(engine);
         
     }
 
@@ -248,7 +248,7 @@ class WeekSoakTest {
     }
 
     private void awaitHealthy() {
-        cluster.awaitWhole(LIMIT);
+        cluster.awaitAllManagers(LIMIT);
         Await.until(
                 "all nodes to be ready",
                 LIMIT,

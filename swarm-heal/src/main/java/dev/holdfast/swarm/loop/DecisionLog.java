@@ -64,7 +64,7 @@ final class DecisionLog {
         listener.onRoundCompleted(round);
     }
 
-    /** Reports a new fault of the local node, and a {@code --force-new-cluster} that someone else has run. */
+    /** Reports a new fault of the local node, and a force that someone else has run. */
     private void recordNodeChanges(World world) {
         Diagnosis diagnosis = Diagnosis.find(world).orElse(null);
         if (diagnosis != null && (lastDiagnosis == null || !diagnosis.steps().equals(lastDiagnosis.steps()))) {

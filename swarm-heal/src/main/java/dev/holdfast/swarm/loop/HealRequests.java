@@ -34,9 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles explicit requests to heal the Swarm by running {@code docker swarm init --force-new-cluster} (a "force")
- * on this host. They come from an operator ({@code holdfast heal now}), or from a VRRP MASTER that cannot heal
- * itself. This class never forces; the {@link Reconciler} decides and executes as usual.
+ * Handles explicit requests to heal the Swarm by running a force on this host. They come from an operator ({@code
+ * holdfast heal now}), or from a VRRP MASTER that cannot heal itself. This class never forces; the {@link Reconciler}
+ * decides and executes as usual.
  *
  * <p>An operator's request blocks the calling thread, and takes the world through these phases:
  *

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pins services to the hosts with their data after {@code docker swarm init --force-new-cluster} (a "force"), in
- * case the agent fails to. A pin is a placement constraint.
+ * Pins services to the hosts with their data after a force, in case the agent fails to. A pin is a placement
+ * constraint.
  *
  * <p>Docker accepts no service update before the force, and reschedules tasks five seconds after it. An agent
  * that crashes or hangs would miss that window, so the watchdog runs in a separate process. It pins only the

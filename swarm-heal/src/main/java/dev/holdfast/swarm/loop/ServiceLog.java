@@ -15,9 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs two milestones, each only once: the end of the {@link Recovery} that follows a heal
- * ({@code docker swarm init --force-new-cluster}), and the first service check without faults after a change in
- * the Swarm. Must be used only from the reconciler's thread.
+ * Logs two milestones, each only once: the end of the {@link Recovery} that follows a heal, and the first service check
+ * without faults after a change in the Swarm. Must be used only from the reconciler's thread.
  */
 final class ServiceLog {
 

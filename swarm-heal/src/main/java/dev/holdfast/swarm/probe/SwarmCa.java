@@ -23,8 +23,8 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * A Swarm's certificate authority, which is used to verify that an endpoint really is a manager of that Swarm.
- * The CA survives {@code --force-new-cluster}, and an outsider cannot obtain a manager certificate from it.
+ * A Swarm's certificate authority, which is used to verify that an endpoint really is a manager of that Swarm. The CA
+ * survives a force, and an outsider cannot obtain a manager certificate from it.
  *
  * @param clusterId the cluster id, which is part of every node certificate
  * @param trustRoot the CA's certificate in PEM format

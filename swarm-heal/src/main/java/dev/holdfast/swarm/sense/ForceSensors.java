@@ -30,8 +30,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Runs the queries that decide whether {@code docker swarm init --force-new-cluster} is safe: are the other
- * managers really down, or is this host the one that is cut off? Most queries take at most two seconds.
+ * Runs the queries that decide whether a force is safe: are the other managers really down, or is this host the one
+ * that is cut off? Most queries take at most two seconds.
  */
 record ForceSensors(HealEnvironment environment, World world) {
     /** Reads the facts about this host's disk, uptime and network that could speak against a force. */

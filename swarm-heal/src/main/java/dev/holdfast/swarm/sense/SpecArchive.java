@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Archives the specs of services, secrets, configs and networks that change while a manager is <em>lost</em>
- * (unreachable from the quorum). If that manager runs {@code docker swarm init --force-new-cluster} (a
- * <em>force</em>) and then reconnects, Docker replaces the Swarm's state with the manager's older state and drops
- * those changes. The archive reports which changes are missing, so that an operator can redeploy them.
+ * (unreachable from the quorum). If that manager runs a force and then reconnects, Docker replaces the Swarm's state
+ * with the manager's older state and drops those changes. The archive reports which changes are missing, so that an
+ * operator can redeploy them.
  *
  * <p>Each {@link #scanAndUpdate} reads all objects, and compares their <em>fingerprints</em> with the previous
  * scan's. A fingerprint is a hash of the spec or, for a secret, its id. A change goes through these stages:

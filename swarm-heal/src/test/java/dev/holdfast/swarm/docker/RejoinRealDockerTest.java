@@ -294,8 +294,8 @@ class RejoinRealDockerTest {
     private void runAgentsUntilStateIsSaved(DockerCluster cluster, String secondNodeId) {
         try (Agent one = startAgent(cluster.daemon(1), 1, NoPeers.INSTANCE);
                 Agent two = startAgent(cluster.daemon(2), 2, NoPeers.INSTANCE)) {
-            awaitPlan(one, plan -> plan.reasonLabel().equals("as-it-should-be"));
-            awaitPlan(two, plan -> plan.reasonLabel().equals("as-it-should-be"));
+            awaitPlan(one, plan -> plan.reasonLabel().equals("nothing-to-repair"));
+            awaitPlan(two, plan -> plan.reasonLabel().equals("nothing-to-repair"));
             await().atMost(Duration.ofMinutes(1))
                     .ignoreExceptions()
                     .untilAsserted(
@@ -456,7 +456,7 @@ class RejoinRealDockerTest {
                 // The network "extra" exists only on host 2, and blocks the rejoin until it is removed.
                 awaitPlan(
                         two,
-                        plan -> plan.reasonLabel().equals("would-be-lost")
+                        plan -> plan.reasonLabel().equals("objects-would-be-lost")
                                 && plan.explanation().contains("network extra"));
                 assertThat(cluster.daemon(2).docker("network", "ls", "-q", "--no-trunc"))
                         .contains(extra);

@@ -35,7 +35,7 @@ final class OperationChecker {
     /** The kinds of operation, each with the label of the action that must announce it in the journal. */
     enum Change {
         FORCE("force"),
-        RESTART("restart-engine"),
+        RESTART("restart-docker"),
         START_SERVICE("start-service"),
         START_CONTAINER("start-container"),
         RESET("reconnect"),

@@ -12,10 +12,7 @@ import dev.holdfast.swarm.loop.HealRequests;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The agent's responses to {@code holdfast heal now}, with which an operator requests a force
- * ({@code docker swarm init --force-new-cluster}) on this host.
- */
+/** The agent's responses to {@code holdfast heal now}, with which an operator requests a force on this host. */
 public final class HealNow {
     private HealNow() {}
 

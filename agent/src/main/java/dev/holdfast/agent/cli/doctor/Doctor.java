@@ -63,9 +63,9 @@ public final class Doctor {
     public record Result(
             int checks,
             List<Finding> findings,
-            @JsonProperty("unseen") List<String> skippedChecks,
-            @JsonProperty("unmeasured") List<String> untestedTraffic,
-            @JsonProperty("openPorts") List<String> firewallCommands) {
+            List<String> skippedChecks,
+            List<String> untestedTraffic,
+            List<String> firewallCommands) {
         public Result {
             findings = List.copyOf(findings);
             skippedChecks = List.copyOf(skippedChecks);
@@ -125,7 +125,7 @@ public final class Doctor {
             throws InterruptedException {
         progress.accept("the configuration " + file);
         checkFilePermissions(file);
-        ScriptCheck.checkAll(config, results::addCheck);
+        
         checkConfigWarnings(loaded);
         if (cluster.isEmpty()) {
             // A running agent has its capabilities, even if this user does not.
@@ -193,17 +193,9 @@ public final class Doctor {
 
     private void checkConfigWarnings(LoadedConfig loaded) {
         List<ConfigWarning> warnings = loaded.warningsOnThisHost().stream()
-                // ScriptCheck and InterfaceCheck report these problems, each with a fix.
-                .filter(warning -> switch (warning.reason()) {
-                    case SCRIPT_MISSING,
-                            SCRIPT_NOT_EXECUTABLE,
-                            SCRIPT_WRITABLE_BY_OTHERS,
-                            USER_MISSING,
-                            INTERFACE_MISSING,
-                            INTERFACE_IS_PORT -> false;
-                    default -> true;
-                })
-                .toList();
+                // InterfaceCheck reports these, each with a fix.
+.filter(warning -> warning.reason() != ConfigWarning.WarningReason.INTERFACE_MISSING && warning.reason() != ConfigWarning.WarningReason.INTERFACE_IS_PORT)
+.toList();
         List<Finding> problems = HostFindings.ofWarnings(warnings, fix.file().toString(), config.node());
         results.addCheck(problems);
         // The remaining warnings are too minor to be findings, so they are only counted.

@@ -28,9 +28,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Runs a {@link PinWatchdog} in a child JVM. After {@code docker swarm init --force-new-cluster}, services must
- * be pinned to the nodes that hold their data before Swarm reschedules them. The child process adds these
- * placement constraints even if the agent crashes during the force.
+ * Runs a {@link PinWatchdog} in a child JVM. After a force, services must be pinned to the nodes that hold their data
+ * before Swarm reschedules them. The child process adds these placement constraints even if the agent crashes during
+ * the force.
  *
  * <p>{@link #main} is the child's side, and an instance is the agent's handle. The child writes one byte when it
  * is ready and then reads the pins as JSON from stdin. It exits if stdin closes without any input.

@@ -319,7 +319,7 @@ public final class Membership {
                 .filter(name -> !runningAgents().contains(name))
                 .toList();
         if (!unreachable.isEmpty()) {
-            throw new ControlException("host-silent: " + String.join(", ", unreachable)
+            throw new ControlException("host-unreachable: " + String.join(", ", unreachable)
                     + " does not answer. Start Holdfast there, or run holdfast forget here if it is gone");
         }
         store(list().advanceSigningTo(MemberList.Signing.STARTED));

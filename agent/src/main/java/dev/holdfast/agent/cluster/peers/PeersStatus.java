@@ -1,7 +1,6 @@
 package dev.holdfast.agent.cluster.peers;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +12,7 @@ import java.util.Optional;
  * @param enabled whether the channel is configured, which requires a cluster token
  * @param detail the address that the channel listens on, or the reason why it does not listen
  * @param configured the number of cluster members, including this host; 0 if no members are known
- * @param peers the other agents, whether they are members or have only been discovered
+ * @param agents the other agents, whether they are members or have only been discovered
  * @param requests the numbers of requests sent, by type and result ({@code answered}, {@code refused} or
  *     {@code no-answer})
  * @param refused the numbers of refused connections and messages, by reason
@@ -25,7 +24,7 @@ public record PeersStatus(
         boolean enabled,
         String detail,
         int configured,
-        @JsonProperty("agents") List<Peer> peers,
+        List<Peer> agents,
         Map<String, Map<String, Long>> requests,
         Map<String, Long> refused,
         Map<String, List<String>> duplicateNames,
@@ -45,7 +44,7 @@ public record PeersStatus(
 
     /** Copies the collections. */
     public PeersStatus {
-        peers = List.copyOf(peers);
+        agents = List.copyOf(agents);
         requests = Map.copyOf(requests);
         refused = Map.copyOf(refused);
         duplicateNames = Map.copyOf(duplicateNames);
@@ -64,14 +63,14 @@ public record PeersStatus(
      * @param connectionError why the agent is not connected; empty if it is
      */
     public record Peer(
-            @AbsentAsEmptyString Optional<String> name,
-            @AbsentAsEmptyString Optional<String> address,
-            @JsonProperty("counts") boolean member,
+            Optional<String> name,
+            Optional<String> address,
+            boolean member,
             boolean connected,
             Optional<Long> heardSecondsAgo,
             boolean master,
-            @AbsentAsEmptyString Optional<SwarmState> swarmState,
-            @JsonProperty("reason") @AbsentAsEmptyString Optional<String> connectionError) {
+            Optional<SwarmState> swarmState,
+            Optional<String> connectionError) {
 
         /** Returns a peer of which nothing but the name is known. */
         public static Peer neverContacted(String name) {
@@ -99,6 +98,6 @@ public record PeersStatus(
     /** Returns the number of other agents that are connected. */
     @JsonProperty
     public long connected() {
-        return peers.stream().filter(Peer::connected).count();
+        return agents.stream().filter(Peer::connected).count();
     }
 }

@@ -58,8 +58,8 @@ record ClusterView(ClusterReport report) {
     }
 
     /**
-     * Returns whether Holdfast has just restored the Swarm without the lost hosts: it has recently run
-     * {@code docker swarm init --force-new-cluster}, and the Swarm has a leader and a working network again.
+     * Returns whether Holdfast has just restored the Swarm without the lost hosts: it has recently run a force, and the
+     * Swarm has a leader and a working network again.
      */
     boolean isRepaired(AlertHistory history) {
         return history.recentlyForced()

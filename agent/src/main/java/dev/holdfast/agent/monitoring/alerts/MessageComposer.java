@@ -22,8 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * Composes the title and text of an alert: what has happened, the impact on clients, what Holdfast will do, and
- * one step for the operator. {@link AlertPolicy} decides when a message is due. A <em>force</em> is the repair
- * of a lost quorum with {@code docker swarm init --force-new-cluster}.
+ * one step for the operator. {@link AlertPolicy} decides when a message is due.
  *
  * @param problems the open problems, errors first
  */

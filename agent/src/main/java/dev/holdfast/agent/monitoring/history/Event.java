@@ -49,7 +49,7 @@ public record Event(
         QUORUM_BACK(Level.OK),
         /** Holdfast has declined to heal or repair the Swarm, so an operator may have to act. */
         REFUSED(Level.WARNING),
-        /** A new cluster was forced with {@code docker swarm init --force-new-cluster}. */
+        /** A new cluster was forced. */
         FORCED(Level.WARNING),
         /** The managers that a forced new cluster had removed are Raft members again. */
         MANAGERS_BACK(Level.OK),

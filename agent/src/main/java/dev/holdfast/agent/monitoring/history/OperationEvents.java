@@ -22,8 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * Turns the repairs in the healer's journal into history events for {@link EventDetector}, each only once. A
- * <em>force</em> is {@code docker swarm init --force-new-cluster}. A <em>pin</em> is a placement constraint that keeps
- * a service on the node with its data. Not thread-safe.
+ * <em>pin</em> is a placement constraint that keeps a service on the node with its data. Not thread-safe.
  */
 final class OperationEvents {
     /** Older operations are ignored: their events may have been evicted from the log, and would be recorded again. */

@@ -47,7 +47,7 @@ import java.util.stream.Stream;
  *
  * <p>Each change has a <em>debounce</em>, the time for which {@link EventDetector} must see it before recording
  * it, and an <em>age</em>, by which its event is backdated. A hidden event opens or closes a problem
- * without appearing in the history. A <em>force</em> is {@code docker swarm init --force-new-cluster}.
+ * without appearing in the history.
  */
 final class ProblemDetector {
     private static final String QUORUM_KEY = "quorum";

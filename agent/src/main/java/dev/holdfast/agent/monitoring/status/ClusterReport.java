@@ -6,7 +6,6 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -44,13 +43,13 @@ public record ClusterReport(
      */
     @JsonInclude(NON_ABSENT)
     public record Agent(
-            @JsonInclude @AbsentAsEmptyString Optional<String> address,
+            @JsonInclude Optional<String> address,
             Optional<String> node,
             boolean self,
             Optional<HostReport> status,
             long clockSkewSeconds,
             Optional<String> error,
-            @JsonProperty("silence") Optional<UnreachableReason> unreachableReason,
+            Optional<UnreachableReason> unreachableReason,
             Optional<Instant> answeredAt) {
 
         /** Returns the entry for this host. The status is empty if the agent's event loop does not respond. */

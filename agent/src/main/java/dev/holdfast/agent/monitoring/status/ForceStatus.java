@@ -4,7 +4,6 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
-import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.force.ForceAttempts;
 import dev.holdfast.swarm.core.force.ForceConditions;
@@ -21,8 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The part of a {@link SwarmReport} about the <em>force</em>: the {@code docker swarm init --force-new-cluster}
- * with which the healer restores a lost quorum.
+ * The part of a {@link SwarmReport} about the force.
  *
  * @param attempts the number of consecutive forces, which determines the backoff
  * @param conditions the preconditions of a force; listed only while this host is responsible for a leaderless
@@ -57,7 +55,7 @@ public record ForceStatus(
      * @param address the probed address; empty if it could not be determined
      */
     public record WitnessStatus(
-            String name, @AbsentAsEmptyString Optional<String> address, boolean answers) {
+            String name, Optional<String> address, boolean answers) {
         static WitnessStatus of(Witness.ProbeResult probe) {
             return new WitnessStatus(
                     probe.witness().toString(),

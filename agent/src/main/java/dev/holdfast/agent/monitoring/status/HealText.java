@@ -31,7 +31,7 @@ final class HealText {
         text.append("Role: " + (swarm.master() ? "MASTER" : "not MASTER") + "\n");
         text.append("Policy: " + swarm.policy().label() + "\n");
         text.append("Now: %s [%s]: %s\n"
-                .formatted(plan.kind().label().replace('-', ' '), plan.reasonLabel(), plan.explanation()));
+                .formatted(plan.plan().label().replace('-', ' '), plan.reasonLabel(), plan.explanation()));
         text.append("Next: " + NextStepText.describe(swarm, report.repairs(), now) + "\n");
 
         swarm.diagnosis()
@@ -85,7 +85,7 @@ final class HealText {
     }
 
     private static String formatPlan(PlanReport plan) {
-        return plan.kind().label() + prefixIfPresent(", ", plan.explanation()) + " [" + plan.reasonLabel() + "]";
+        return plan.plan().label() + prefixIfPresent(", ", plan.explanation()) + " [" + plan.reasonLabel() + "]";
     }
 
     private static String formatStaleWarning(SwarmReport swarm, Instant now) {

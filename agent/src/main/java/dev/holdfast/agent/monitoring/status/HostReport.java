@@ -43,7 +43,7 @@ public record HostReport(
         @JsonDeserialize(using = ReportCodec.SwarmDeserializer.class)
         Optional<SwarmReport> swarm,
 
-        @JsonProperty("managers") @JsonInclude(NON_ABSENT) Optional<RepairReport> repairs,
+        @JsonInclude(NON_ABSENT) Optional<RepairReport> repairs,
         PeersStatus peers,
         Optional<AlertStatus> alerts,
         List<SettingStatus> settings,

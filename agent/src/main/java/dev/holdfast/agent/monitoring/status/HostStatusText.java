@@ -123,10 +123,10 @@ public final class HostStatusText {
     private static String formatPeers(PeersStatus peers) {
         String members = peers.configured() == 0 ? "no agent is named" : "agents named: " + peers.configured();
         StringBuilder text = new StringBuilder("\nPeers: " + peers.detail() + "; " + members + "\n");
-        if (!peers.peers().isEmpty()) {
+        if (!peers.agents().isEmpty()) {
             text.append(table(
                     List.of("  AGENT", "ADDRESS", "COUNTS", "HEARD", "VRRP", "SWARM", "CONNECTION"),
-                    peers.peers().stream().map(HostStatusText::peerRow)));
+                    peers.agents().stream().map(HostStatusText::peerRow)));
         }
         return text + lineIfPresent("  refused: ", counts(peers.refused()));
     }

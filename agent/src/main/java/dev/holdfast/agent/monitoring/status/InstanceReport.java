@@ -9,7 +9,6 @@ import com.typesafe.config.Config;
 import dev.holdfast.agent.failover.notify.HookCounters;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.TrackerStatus;
-import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -175,7 +174,7 @@ public record InstanceReport(
             String name,
             TrackerKind kind,
             RiseFall.State state,
-            @AbsentAsEmptyString Optional<String> detail,
+            Optional<String> detail,
             int weight,
             int points,
             boolean fault) {

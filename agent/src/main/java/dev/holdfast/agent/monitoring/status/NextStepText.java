@@ -12,8 +12,7 @@ import java.util.Optional;
 
 /**
  * Words the "Next:" line of {@code holdfast status}: what the healer will do next about a Swarm without a
- * quorum, or what the operator has to do. To <em>force</em> is to run
- * {@code docker swarm init --force-new-cluster}.
+ * quorum, or what the operator has to do.
  */
 final class NextStepText {
     private static final String CHECKS_AGAIN = "the agent checks again every 2 s";
@@ -29,13 +28,13 @@ final class NextStepText {
             return "nothing here; this host only heals as MASTER, or when the MASTER asks it to";
         }
         PlanReport plan = swarm.forcePlan();
-        if (plan.kind().runs(Action.FORCE)) {
+        if (plan.plan().runs(Action.FORCE)) {
             return "the agent waits for Docker's answer, then reads the state again";
         }
-        if (plan.kind().wouldRun(Action.FORCE)) {
+        if (plan.plan().wouldRun(Action.FORCE)) {
             return "nothing, because the policy is observe; holdfast set policy guarded turns healing on, holdfast heal now heals once";
         }
-        return switch (plan.kind().type()) {
+        return switch (plan.plan().type()) {
             case NOTHING_TO_DO ->
                 "the agent watches Docker; healing begins when Docker reports that there is no leader";
             case WAIT -> afterWait(plan, swarm.policy(), now);

@@ -1,7 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Instant;
@@ -17,8 +16,8 @@ import java.util.Optional;
  * @param waitingUntil the earliest time at which the decision can change, if the rule is waiting
  */
 public record PlanReport(
-        @JsonProperty("plan") PlanKind kind,
-        @AbsentAsEmptyString Optional<Reason> reason,
+        PlanKind plan,
+        Optional<Reason> reason,
         String explanation,
         Optional<Instant> waitingUntil) {
 
@@ -30,7 +29,7 @@ public record PlanReport(
     }
 
     boolean isIdle() {
-        return kind.type() == PlanKind.Type.NOTHING_TO_DO;
+        return plan.type() == PlanKind.Type.NOTHING_TO_DO;
     }
 
     boolean hasReason(Reason candidate) {

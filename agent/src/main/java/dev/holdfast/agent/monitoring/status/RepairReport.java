@@ -19,12 +19,12 @@ import java.util.stream.Stream;
  * @param resultsByAction how often each action, by label, has succeeded and failed since the agent started
  */
 public record RepairReport(
-        @JsonProperty("tasks") List<RuleStatus> rules,
-        @JsonProperty("repairs") Map<String, Map<Result, Long>> resultsByAction) {
+        List<RuleStatus> rules,
+        Map<String, Map<Result, Long>> resultsByAction) {
 
     /** The label of one of the {@link Rules}, and its current decision. */
     public record RuleStatus(
-            @JsonProperty("task") String name,
+            String name,
             @JsonUnwrapped PlanReport decision) {}
 
     static RepairReport of(HealerStatus healer) {
@@ -43,7 +43,7 @@ public record RepairReport(
     boolean isRejoining() {
         return rules.stream()
                 .filter(rule -> rule.name().equals(Rules.REJOIN.label()))
-                .map(rule -> rule.decision().kind())
+                .map(rule -> rule.decision().plan())
                 .anyMatch(
                         kind -> kind.type() == PlanKind.Type.WAIT || kind.runs(Action.LEAVE) || kind.runs(Action.JOIN));
     }

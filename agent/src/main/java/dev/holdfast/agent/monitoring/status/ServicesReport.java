@@ -40,7 +40,7 @@ public record ServicesReport(
     @JsonInclude(NON_ABSENT)
     public record OutageEstimate(
             Optional<Integer> running,
-            @JsonProperty("here") Optional<Integer> localContainers,
+            Optional<Integer> localContainers,
             List<String> expectedBack) {
         static final OutageEstimate EMPTY = new OutageEstimate(Optional.empty(), Optional.empty(), List.of());
     }
@@ -63,7 +63,7 @@ public record ServicesReport(
             List<String> notChecked,
             Optional<List<String>> faults,
             boolean failed,
-            @JsonProperty("cure") Optional<String> repair) {
+            Optional<String> repair) {
         static final Checks EMPTY = new Checks(
                 Optional.empty(),
                 Optional.empty(),

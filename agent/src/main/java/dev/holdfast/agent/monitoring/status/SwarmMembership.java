@@ -1,7 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
@@ -24,9 +23,9 @@ import java.util.stream.Stream;
  * @param leader the display name of the leader, if there is one
  */
 public record SwarmMembership(
-        @AbsentAsEmptyString Optional<String> nodeId,
-        @AbsentAsEmptyString Optional<String> clusterId,
-        @JsonProperty("lineage") StateVersion stateVersion,
+        Optional<String> nodeId,
+        Optional<String> clusterId,
+        StateVersion stateVersion,
         List<ManagerStatus> managers,
         List<Node> nodes,
         Optional<String> leader) {
@@ -35,15 +34,15 @@ public record SwarmMembership(
     /** A node as {@code docker node inspect} identifies it. */
     public record Node(
             String id,
-            @AbsentAsEmptyString Optional<String> hostname,
-            @AbsentAsEmptyString Optional<String> address) {}
+            Optional<String> hostname,
+            Optional<String> address) {}
 
     /** The serializable form of a {@link Manager}, with its Raft endpoint as {@code host:port}. */
     public record ManagerStatus(
             String id,
-            @AbsentAsEmptyString Optional<String> hostname,
+            Optional<String> hostname,
             Optional<String> endpoint,
-            @AbsentAsEmptyString Optional<Reachability> reachability,
+            Optional<Reachability> reachability,
             boolean leader) {
         static ManagerStatus of(Manager manager) {
             return new ManagerStatus(

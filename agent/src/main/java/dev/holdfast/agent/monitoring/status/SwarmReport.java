@@ -27,8 +27,7 @@ import java.util.stream.Collectors;
 
 /**
  * The state of the Swarm and of its healing from one host's point of view, taken from the healer's latest
- * reconciliation round. A <em>force</em> is the {@code docker swarm init --force-new-cluster} with which the
- * healer restores a lost quorum. In JSON, the components of the unwrapped records are keys of this object.
+ * reconciliation round. In JSON, the components of the unwrapped records are keys of this object.
  *
  * @param enabled always true; {@link ReportCodec} writes false in place of a missing report
  * @param master whether the host is a VRRP MASTER, and so responsible for healing
@@ -131,6 +130,6 @@ public record SwarmReport(
      */
     public boolean isAboutToForce() {
         boolean waitsBriefly = forcePlan.hasReason(Reason.HOLD) || forcePlan.hasReason(Reason.STALE_EVIDENCE);
-        return policy.repairsAutomatically() && (forcePlan.kind().runs(Action.FORCE) || waitsBriefly);
+        return policy.repairsAutomatically() && (forcePlan.plan().runs(Action.FORCE) || waitsBriefly);
     }
 }

@@ -54,7 +54,7 @@ public final class ClusterMonitor {
     }
 
     private void checkHost(AgentStatus status) {
-        List<PeersStatus.Peer> members = status.peers().peers().stream()
+        List<PeersStatus.Peer> members = status.peers().agents().stream()
                 .filter(peer -> peer.name().isPresent() && !peer.name().get().equals(status.node()))
                 .toList();
         List<Finding> findings = log.update(

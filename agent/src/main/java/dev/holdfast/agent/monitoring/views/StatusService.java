@@ -127,7 +127,7 @@ public final class StatusService implements StatusSource {
      * joined.
      */
     private List<PeersStatus.Peer> expectedPeers(AgentStatus status) {
-        List<PeersStatus.Peer> known = status.peers().peers();
+        List<PeersStatus.Peer> known = status.peers().agents();
         Stream<PeersStatus.Peer> unknown = config.get().vrrp().nodes().stream()
                 .filter(name -> status.peers().enabled()
                         && !name.equals(status.node())

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.whatif;
 
-import dev.holdfast.agent.runtime.text.AbsentAsEmptyString;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -23,9 +22,9 @@ import java.util.function.BiFunction;
  * @param text the forecast as a sentence for operators
  */
 public record HealingForecast(
-        @AbsentAsEmptyString Optional<String> host,
+        Optional<String> host,
         Verdict plan,
-        @AbsentAsEmptyString Optional<Reason> reason,
+        Optional<Reason> reason,
         long afterSeconds,
         String text) {
     private static final HealingForecast WITHOUT_MASTER = new HealingForecast(

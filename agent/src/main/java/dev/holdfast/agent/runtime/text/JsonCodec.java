@@ -56,7 +56,7 @@ public final class JsonCodec {
             .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
             .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
             .addModule(new Jdk8Module())
-            .addMixIn(ServiceAddress.class, ServiceAddressJson.class)
+            
             .addModule(convert(Instant.class, String.class, Instant::toString, JsonCodec::parseInstant))
             .addModule(convert(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis))
             .addModule(convert(Finding.class, Problem.class, Problem::of, Problem::finding))
@@ -151,11 +151,6 @@ public final class JsonCodec {
                 });
     }
 
-    /** The JSON annotations of {@link ServiceAddress}, whose module does not depend on Jackson. */
-    interface ServiceAddressJson {
-        @AbsentAsEmptyString
-        Optional<String> service();
-    }
 
     /** The JSON form of a {@link Finding}, as documented for users. {@code folded} has the keys of the minor effects. */
     record Problem(
@@ -166,7 +161,7 @@ public final class JsonCodec {
             String title,
             Optional<String> detail,
             String remedy,
-            @AbsentAsEmptyString Optional<String> host,
+            Optional<String> host,
             boolean remote,
             List<Finding> effects,
             List<String> folded) {

@@ -189,7 +189,7 @@ class DoctorChecksTest {
     void reportsKeepalivedWithSameRouterId() {
         assertThat(labels(
                         OtherRoutersCheck.checkRunningKeepalived(SPEC, List.of(Fixtures.spec("other", ROUTER_ID, 1)))))
-                .containsExactly("keepalived-beside");
+                .containsExactly("keepalived-conflict");
         assertThat(OtherRoutersCheck.checkRunningKeepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
                 .isEmpty();
     }
@@ -206,22 +206,4 @@ class DoctorChecksTest {
                 .isEqualTo(expected);
     }
 
-    @ParameterizedTest
-    @CsvSource(textBlock = """
-            # exists, executable, writable by others, finding
-            false, false, false, script-missing
-            true,  false, false, script-not-executable
-            true,  true,  true,  script-writable-by-others
-            true,  true,  false, ''
-            """)
-    void reportsMissingNonExecutableOrWritableScript(
-            boolean exists, boolean executable, boolean writable, String expected) {
-        Path path = Path.of("/x");
-        UnsafeScriptPath unsafe =
-                new UnsafeScriptPath(path, ScriptWritePolicy.GROUP, "any user can change /x", "chmod");
-        ScriptCheck.Program program = new ScriptCheck.Program(
-                path, exists, executable, writable ? Optional.of(unsafe) : Optional.empty(), ScriptWritePolicy.GROUP);
-
-        assertThat(String.join(" ", labels(ScriptCheck.check(program)))).isEqualTo(expected);
-    }
 }

@@ -74,7 +74,7 @@ class MembershipTest {
     void refusesToSignWhileMemberIsUnreachableOrRouterHasNotJoined() throws ControlException {
         Membership membership = startAgent(OLD_TOKEN);
         membership.merge("b", membership.list().join("b", detailsOfHost(2)), NO_TOKEN_IDS);
-        assertThatThrownBy(membership::startSigning).hasMessageStartingWith("host-silent: b");
+        assertThatThrownBy(membership::startSigning).hasMessageStartingWith("host-unreachable: b");
         updateNetworkView(membership, /* connected= */ Set.of("b"), /* routers= */ Set.of(THIRD_HOST));
         assertThatThrownBy(membership::startSigning).hasMessageStartingWith("not-joined: 10.0.0.3");
 

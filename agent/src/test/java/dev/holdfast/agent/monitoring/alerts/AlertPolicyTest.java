@@ -371,7 +371,7 @@ class AlertPolicyTest {
                         "c is repairing the Swarm",
                         "The Swarm is repaired, but db, job are not back",
                         "All is well again");
-        assertThat(messages.get(2).text()).contains("waits-for-host", "services-not-whole");
+        assertThat(messages.get(2).text()).contains("waits-for-host", "services-degraded");
     }
 
     @Test

@@ -65,7 +65,7 @@ class EventLogFormatTest {
                             Optional.empty()));
         }
         var receipt = new DeliveryReceipt(
-                Set.of(DeliveryReceipt.id("host-silent/cube02")),
+                Set.of(DeliveryReceipt.id("host-unreachable/cube02")),
                 Set.of(DeliveryReceipt.id("force/1")),
                 /* hasErrors= */ true);
         append(entries, LocalEvent.delivered("alerts.url", receipt));

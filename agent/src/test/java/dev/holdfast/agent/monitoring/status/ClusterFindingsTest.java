@@ -117,11 +117,11 @@ class ClusterFindingsTest {
                 argumentSet(
                         "the only backup is unreachable",
                         cluster(master("a", 100), unreachable("b")),
-                        "host-silent nobody-takes-over"),
+                        "host-unreachable nobody-takes-over"),
                 argumentSet(
                         "one of two backups is unreachable",
                         cluster(master("a", 100), unreachable("b"), backup("c", 90)),
-                        "host-silent"),
+                        "host-unreachable"),
                 argumentSet("equal priorities", cluster(master("a", 100), backup("b", 100)), "duplicate-priority"));
     }
 
@@ -186,7 +186,7 @@ class ClusterFindingsTest {
         cluster.withObject("/agents/1/status/alerts")
                 .set("receivers", JSON.valueToTree(alertsOnB ? List.of("alerts.url") : List.of()));
 
-        assertThat(codes(Reports.cluster(cluster, NOW))).isEqualTo(("host-silent " + expected).strip());
+        assertThat(codes(Reports.cluster(cluster, NOW))).isEqualTo(("host-unreachable " + expected).strip());
     }
 
     @ParameterizedTest
@@ -405,7 +405,7 @@ class ClusterFindingsTest {
     @Test
     void ignoresHostThatHasJoinedButNotStarted() throws Exception {
         ObjectNode cluster = cluster(master("a", 100), unreachable("b"));
-        cluster.withObject("/agents/1").put("silence", "not-started");
+        cluster.withObject("/agents/1").put("unreachableReason", "not-started");
         assertThat(Reports.cluster(cluster, NOW).problems()).isEmpty();
     }
 

@@ -49,13 +49,4 @@ class StatusFormatTest {
         return new ControlCommands.HistoryResponse(events, List.of(SampleReports.problem()));
     }
 
-    @Test
-    void writesAnAbsentServiceAsEmptyString() throws IOException {
-        ServiceAddress unclaimed =
-                new ServiceAddress("10.0.0.80", /* service= */ Optional.empty(), List.of(), List.of());
-        String json = JsonCodec.write(unclaimed);
-
-        assertThat(json).contains("\"service\":\"\"");
-        assertThat(JsonCodec.read(json, ServiceAddress.class)).isEqualTo(unclaimed);
-    }
 }

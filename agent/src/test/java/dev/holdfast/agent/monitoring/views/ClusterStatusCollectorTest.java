@@ -111,8 +111,8 @@ class ClusterStatusCollectorTest {
         assertThat(cluster.findValuesAsText("address")).containsExactly("this host", "fd00::2", "10.0.0.3");
         assertThat(cluster.findValuesAsText("error")).containsExactly("unreachable", "too-slow");
         assertThat(cluster.at("/agents/1").has("answeredAt")).isTrue();
-        // "silence" is the JSON key of the UnreachableReason. Only c has one, because its heartbeats still arrive.
-        assertThat(cluster.findParents("silence")).containsExactly(cluster.at("/agents/2"));
+        // Only c has a reason, because its heartbeats still arrive.
+        assertThat(cluster.findParents("unreachableReason")).containsExactly(cluster.at("/agents/2"));
     }
 
     @Test

@@ -7,9 +7,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The result of choosing the {@code --advertise-addr} for a force
- * ({@code docker swarm init --force-new-cluster}). Holdfast validates the address first, because Docker stops
- * the node before its own validation, and a bad address then leaves the node stuck.
+ * The result of choosing the {@code --advertise-addr} for a force. Holdfast validates the address first, because Docker
+ * stops the node before its own validation, and a bad address then leaves the node stuck.
  */
 public sealed interface AdvertiseAddress {
 

@@ -3,8 +3,8 @@ package dev.holdfast.swarm.core.cluster;
 import java.util.Optional;
 
 /**
- * The Swarm-wide settings that a force ({@code docker swarm init --force-new-cluster}) depends on. Holdfast
- * persists them, because Docker reports them only while the Swarm has a leader.
+ * The Swarm-wide settings that a force depends on. Holdfast persists them, because Docker reports them only while the
+ * Swarm has a leader.
  *
  * @param id the cluster id
  * @param autolock whether managers are locked with a key; a force fails on such a Swarm and removes the node

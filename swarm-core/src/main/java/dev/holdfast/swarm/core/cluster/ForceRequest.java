@@ -4,8 +4,7 @@ import java.net.InetAddress;
 import java.util.Optional;
 
 /**
- * The parameters of {@code docker swarm init --force-new-cluster}. Docker resets settings that the request
- * omits, so the request repeats the current ones.
+ * The parameters of a force. Docker resets settings that the request omits, so the request repeats the current ones.
  *
  * @param advertiseAddress an address of this host that is not a virtual address
  * @param port the Raft port, 1 to 65535

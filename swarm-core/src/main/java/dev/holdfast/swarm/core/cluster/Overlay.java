@@ -15,9 +15,8 @@ public record Overlay(Set<String> peers, Set<LoadBalancer> balancers) {
     /**
      * Returns whether this node is on an overlay network although its gossip is not running.
      *
-     * <p>During {@code --force-new-cluster}, Docker up to version 27 allows one second for leaving the gossip
-     * cluster. If leaving takes longer, the old listener keeps the port and gossip fails to restart (see
-     * {@code clusterLeave} in moby).
+     * <p>During a force, Docker up to version 27 allows one second for leaving the gossip cluster. If leaving takes
+     * longer, the old listener keeps the port and gossip fails to restart (see {@code clusterLeave} in moby).
      */
     public boolean lacksGossip() {
         return peers.isEmpty()

@@ -21,8 +21,8 @@ public record RaftMembership(List<List<Manager>> views) {
     /**
      * Combines the two sources, filling in missing endpoints from each other.
      *
-     * <p>A list that contains only this node is dropped as stale, because a single manager would have elected
-     * itself. Docker reports such a list for a while after {@code --force-new-cluster}.
+     * <p>A list that contains only this node is dropped as stale, because a single manager would have elected itself.
+     * Docker reports such a list for a while after a force.
      *
      * @param selfId this node's id
      * @param fromLeader the last leader's list; empty if this node never saw a leader

@@ -1,9 +1,8 @@
 package dev.holdfast.swarm.core.cluster;
 
 /**
- * This node's state in the Swarm, as {@link SwarmClassifier} derives it from Docker's responses. Only
- * {@link #NO_LEADER} is healed by a force ({@code docker swarm init --force-new-cluster}), so an ambiguous
- * response always maps to another state.
+ * This node's state in the Swarm, as {@link SwarmClassifier} derives it from Docker's responses. Only {@link
+ * #NO_LEADER} is healed by a force, so an ambiguous response always maps to another state.
  */
 public enum SwarmState {
     /** The Docker daemon does not respond. A {@link ConnectionFault} gives the reason. */

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The {@code swarm.heal} section of the configuration. It controls when Holdfast repairs a lost quorum with a
- * force ({@code docker swarm init --force-new-cluster}). The configuration reader validates the ranges.
+ * The {@code swarm.heal} section of the configuration. It controls when Holdfast repairs a lost quorum with a force.
+ * The configuration reader validates the ranges.
  *
  * @param mode the key {@code policy}: whether the agent acts or only reports
  * @param hold how long the Swarm must continuously lack a leader before a force; positive

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
  * placement constraint, prevents that.
  *
  * <p>The agent runs these checks before it acts. Each check returns empty if the action is safe, a {@link Plan.Act}
- * with the pins that must be added first, or a {@link Plan.Refuse} if no pin can protect the data. A force is {@code
- * docker swarm init --force-new-cluster}; its pins can only be added afterwards, when there is a leader again.
+ * with the pins that must be added first, or a {@link Plan.Refuse} if no pin can protect the data. The pins of a force
+ * can only be added afterwards, when there is a leader again.
  *
  * <p>One-shot services (restart policy {@code none}) need a pin only when Holdfast starts them, because Swarm never
  * replaces their tasks.
@@ -143,9 +143,9 @@ public final class DataSafety {
     }
 
     /**
-     * Checks whether a force ({@code docker swarm init --force-new-cluster}) endangers data that the pins after it
-     * cannot protect. A force affects every host: this host's tasks stop, the other managers must rejoin, and a
-     * worker is marked as down unless it finds the new leader within 30 seconds.
+     * Checks whether a force endangers data that the pins after it cannot protect. A force affects every host: this
+     * host's tasks stop, the other managers must rejoin, and a worker is marked as down unless it finds the new leader
+     * within 30 seconds.
      */
     public static Optional<Plan> checkForce(World world) {
         String advice = "start the other managers, or accept that with holdfast heal now";

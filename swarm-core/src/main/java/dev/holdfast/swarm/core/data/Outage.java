@@ -21,9 +21,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The effect of a lost Swarm leader on the services. Tasks keep running without a leader, whereas a force
- * ({@code docker swarm init --force-new-cluster}) stops this host's tasks for half a minute. The healer uses
- * this record to decide whether a force is worth that interruption.
+ * The effect of a lost Swarm leader on the services. Tasks keep running without a leader, whereas a force stops this
+ * host's tasks for half a minute. The healer uses this record to decide whether a force is worth that interruption.
  *
  * @param known whether this agent knows where the tasks ran before the leader was lost
  * @param stoppedServices the names of the services that no longer have a running task

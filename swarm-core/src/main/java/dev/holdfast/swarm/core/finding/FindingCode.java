@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.util.Arrays;
 import java.util.Locale;
 
@@ -8,7 +9,7 @@ import java.util.Locale;
  * the metrics identify a problem by its {@link #label}. The comments on the constants are also the descriptions
  * in {@code docs/reference/findings.md}.
  */
-public enum FindingCode {
+public enum FindingCode implements LabelledEnum {
     /** Two hosts are MASTER of one virtual address. */
     TWO_MASTERS(Severity.ERROR),
     /** Another host answers for an address that this one holds. */
@@ -26,7 +27,7 @@ public enum FindingCode {
     /** An instance can't hold its addresses on this host. */
     INSTANCE_FAULT(Severity.WARNING, Scope.HOST),
     /** A host of the cluster does not answer. */
-    HOST_UNREACHABLE("host-silent", Severity.ERROR, Scope.CLUSTER),
+    HOST_UNREACHABLE(Severity.ERROR),
     /** The Swarm or the configuration names a host whose agent has never answered. */
     HOST_NOT_JOINED(Severity.WARNING),
     /** Some services can run only on a host that is in maintenance. */
@@ -87,7 +88,7 @@ public enum FindingCode {
     /** Docker is not running or does not respond. */
     DOCKER_DOWN(Severity.ERROR),
     /** A Swarm node has a problem that it can't fix by itself. */
-    SWARM_NODE_UNHEALTHY("swarm-node-sick", Severity.ERROR, Scope.CLUSTER),
+    SWARM_NODE_UNHEALTHY(Severity.ERROR),
     /** The leader receives no heartbeats from a node. */
     NODE_DOWN(Severity.ERROR),
     /** A node's part of the overlay networks is dead, or cut off from the rest. */
@@ -95,7 +96,7 @@ public enum FindingCode {
     /** A service runs, but clients don't reach it by its port or its name. */
     SERVICE_UNREACHED(Severity.ERROR),
     /** A service lacks tasks. */
-    SERVICES_DEGRADED("services-not-whole", Severity.ERROR, Scope.CLUSTER),
+    SERVICES_DEGRADED(Severity.ERROR),
     /** A new leader still lacks heartbeats from some nodes, so it does not know whether their tasks run. */
     SERVICES_UNKNOWN(Severity.NOTE),
     /** Any reboot, crash or update can start some services without their data. */
@@ -113,7 +114,7 @@ public enum FindingCode {
     /** A port in host mode does not answer on the host that holds the virtual addresses. */
     PORT_NOT_AT_VIP(Severity.WARNING),
     /** A host gives up an address, because published ports answer only on other hosts. */
-    PORTS_UNREACHABLE("ports-silent", Severity.WARNING, Scope.CLUSTER),
+    PORTS_UNREACHABLE(Severity.WARNING),
     /** A label names an address that the administrator has not allowed. */
     ADDRESS_NOT_ALLOWED(Severity.WARNING),
     /** The address label is on the service or the image, and not on the containers. */
@@ -163,15 +164,7 @@ public enum FindingCode {
     /** Another router uses the same virtual router id on the same link, for other addresses. */
     VRID_IN_USE(Severity.ERROR, Scope.DOCTOR),
     /** A keepalived on this host runs the same virtual router, or will after the next boot. */
-    KEEPALIVED_CONFLICT("keepalived-beside", Severity.ERROR, Scope.DOCTOR),
-    /** A script or hook is not there. */
-    SCRIPT_MISSING(Severity.ERROR, Scope.DOCTOR),
-    /** A script or hook may not be executed. */
-    SCRIPT_NOT_EXECUTABLE(Severity.ERROR, Scope.DOCTOR),
-    /** Users other than its owner may change a program that the agent runs. */
-    SCRIPT_WRITABLE_BY_OTHERS(Severity.ERROR, Scope.DOCTOR),
-    /** A script's user does not exist. */
-    USER_UNKNOWN(Severity.ERROR, Scope.DOCTOR),
+    KEEPALIVED_CONFLICT(Severity.ERROR, Scope.DOCTOR),
     /** Docker is installed or tracked, and its socket is not there. */
     DOCKER_SOCKET_MISSING(Severity.WARNING, Scope.DOCTOR),
     /** Docker's socket may not be used, or nobody listens there. */
@@ -190,18 +183,14 @@ public enum FindingCode {
     NO_MANAGER_MAY_FAIL(Severity.WARNING);
 
     /** The severity of a finding, the most severe first. */
-    public enum Severity {
+    public enum Severity implements LabelledEnum {
         /** Something does not work, or will not when it is needed. */
         ERROR,
         /** Something may not work. */
         WARNING,
         /** A reminder, or something expected. It is shown, but sends no message and fails no check. */
-        NOTE;
+        NOTE
 
-        /** Returns the lower-case name that appears in text and JSON output. */
-        public String label() {
-            return name().toLowerCase(Locale.ROOT);
-        }
     }
 
     /** Where a finding is detected, which determines whether reports from several hosts describe the same problem. */
@@ -216,24 +205,16 @@ public enum FindingCode {
 
     private final Severity severity;
     private final Scope scope;
-    private final String label;
 
     FindingCode(Severity severity) {
         this(severity, Scope.CLUSTER);
     }
 
     FindingCode(Severity severity, Scope scope) {
-        this.label = name().toLowerCase(Locale.ROOT).replace('_', '-');
-        this.severity = severity;
+                this.severity = severity;
         this.scope = scope;
     }
 
-    /** Creates a code whose label for users is not derived from the constant's name. */
-    FindingCode(String label, Severity severity, Scope scope) {
-        this.label = label;
-        this.severity = severity;
-        this.scope = scope;
-    }
 
     /** Returns whether clients of the subject get no answer for as long as such a finding lasts. */
     public boolean isOutage() {
@@ -251,9 +232,7 @@ public enum FindingCode {
 
     /** Returns the code with the given label, or {@link #OTHER} if this version does not know the label. */
     public static FindingCode fromLabel(String label) {
-        return Arrays.stream(values())
-                .filter(kind -> kind.label.equals(label))
-                .findFirst()
+        return LabelledEnum.parse(FindingCode.class, label)
                 .orElse(OTHER);
     }
 
@@ -261,8 +240,4 @@ public enum FindingCode {
         return severity;
     }
 
-    /** Returns the name that appears in text, JSON and metrics, for example {@code two-masters}. */
-    public String label() {
-        return label;
-    }
 }

@@ -19,9 +19,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Produces the {@link Finding}s about forcing a new cluster ({@code docker swarm init --force-new-cluster}):
- * conditions that would prevent this host from healing a lost quorum, a force that Holdfast did not issue, and a
- * Docker restart that is still due after a force.
+ * Produces the {@link Finding}s about forcing a new cluster: conditions that would prevent this host from healing a
+ * lost quorum, a force that Holdfast did not issue, and a Docker restart that is still due after a force.
  */
 public final class ForceFindings {
     /** How long a force by an operator or a script is reported. */

@@ -10,9 +10,8 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Requires a usable address for the {@code --advertise-addr} of {@code docker swarm init --force-new-cluster}.
- * Docker stops the Swarm node before it validates the address, so a wrong address leaves the node broken until
- * the daemon is restarted.
+ * Requires a usable address for the {@code --advertise-addr} of a force. Docker stops the Swarm node before it
+ * validates the address, so a wrong address leaves the node broken until the daemon is restarted.
  */
 final class AdvertiseAddressUsable implements ForceCondition {
 

@@ -9,9 +9,8 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Rate-limits {@code docker swarm init --force-new-cluster}. The condition waits for a backoff after a failed
- * force, and for a longer cooldown after too many consecutive forces, even successful ones. {@link ForceAttempts}
- * defines both delays.
+ * Rate-limits a force. The condition waits for a backoff after a failed force, and for a longer cooldown after too many
+ * consecutive forces, even successful ones. {@link ForceAttempts} defines both delays.
  */
 final class BackoffElapsed implements OverridableCondition {
 

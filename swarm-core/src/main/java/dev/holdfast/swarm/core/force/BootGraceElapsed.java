@@ -11,9 +11,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Delays {@code docker swarm init --force-new-cluster} by {@code swarm.heal.boot-grace} after this host or its
- * Docker daemon has started without finding a leader. After a power cut the other managers are probably still
- * booting, and they may have a newer Raft state.
+ * Delays a force by {@code swarm.heal.boot-grace} after this host or its Docker daemon has started without finding a
+ * leader. After a power cut the other managers are probably still booting, and they may have a newer Raft state.
  */
 final class BootGraceElapsed implements OverridableCondition {
 

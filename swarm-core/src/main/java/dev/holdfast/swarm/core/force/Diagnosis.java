@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A problem of this Swarm node that needs a manual repair, with the shell commands for the operator. Neither
- * waiting nor {@code docker swarm init --force-new-cluster} alone fixes such a problem. A diagnosis appears in
- * the status and the log, and keeps this host from healing.
+ * A problem of this Swarm node that needs a manual repair, with the shell commands for the operator. Neither waiting
+ * nor a force alone fixes such a problem. A diagnosis appears in the status and the log, and keeps this host from
+ * healing.
  *
  * @param reason the kind of problem
  * @param detail text to append to the reason; may be empty

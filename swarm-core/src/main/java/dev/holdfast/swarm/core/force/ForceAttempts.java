@@ -8,9 +8,8 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 
 /**
- * Counts this host's recent forces ({@code docker swarm init --force-new-cluster}) and computes the backoff
- * between them, which {@link BackoffElapsed} enforces. The forces come from the journal, so the count survives a
- * restart of the agent.
+ * Counts this host's recent forces and computes the backoff between them, which {@link BackoffElapsed} enforces. The
+ * forces come from the journal, so the count survives a restart of the agent.
  */
 public final class ForceAttempts {
     /**

@@ -5,9 +5,8 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * A precondition of a force, that is, of running {@code docker swarm init --force-new-cluster} on this host.
- * {@link ForceConditions} lists and evaluates all conditions. Implementations are stateless and depend only on the
- * {@link World}, the immutable snapshot of what the agent knows.
+ * A precondition of a force on this host. {@link ForceConditions} lists and evaluates all conditions. Implementations
+ * are stateless and depend only on the {@link World}, the immutable snapshot of what the agent knows.
  */
 public interface ForceCondition {
 

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Decides whether this host may force, that is, run {@code docker swarm init --force-new-cluster}. A force is
- * allowed only if every {@link ForceCondition} holds; otherwise the first failing condition supplies the plan.
+ * Decides whether this host may force. A force is allowed only if every {@link ForceCondition} holds; otherwise the
+ * first failing condition supplies the plan.
  *
  * <p>The conditions err on the side of waiting: without a quorum the services keep running, but a wrong force
  * destroys the cluster.

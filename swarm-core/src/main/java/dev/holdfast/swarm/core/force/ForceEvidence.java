@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Lists the queries that must be polled before {@code docker swarm init --force-new-cluster} (a force). The
- * {@link ForceCondition}s base their decisions on the results.
+ * Lists the queries that must be polled before a force. The {@link ForceCondition}s base their decisions on the
+ * results.
  *
  * <p>A probe is a TCP connection to a manager's Raft port. A witness is an outside host, by default the
  * gateway, whose reply shows that this host is not the one that is cut off.

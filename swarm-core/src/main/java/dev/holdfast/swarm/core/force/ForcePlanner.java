@@ -22,9 +22,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Builds the plan for a force ({@code docker swarm init --force-new-cluster}) that {@link ForceConditions} has allowed.
- * Besides the request to Docker, the plan records what the recovery afterwards needs: the lost nodes, the local tasks
- * that the force stops, and the placement constraints (pins) that keep services with their data.
+ * Builds the plan for a force that {@link ForceConditions} has allowed. Besides the request to Docker, the plan records
+ * what the recovery afterwards needs: the lost nodes, the local tasks that the force stops, and the placement
+ * constraints (pins) that keep services with their data.
  */
 final class ForcePlanner {
     private ForcePlanner() {}

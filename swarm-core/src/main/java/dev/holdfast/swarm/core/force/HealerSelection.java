@@ -19,9 +19,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Selects the host that heals a lost quorum with {@code docker swarm init --force-new-cluster} (a force).
- * Normally the VRRP MASTER heals. A MASTER that cannot heal, or whose Raft state is older than another
- * survivor's, delegates to exactly one other agent, which then evaluates all {@link ForceConditions} itself.
+ * Selects the host that heals a lost quorum with a force. Normally the VRRP MASTER heals. A MASTER that cannot heal, or
+ * whose Raft state is older than another survivor's, delegates to exactly one other agent, which then evaluates all
+ * {@link ForceConditions} itself.
  *
  * <ol>
  *   <li>The MASTER chooses a delegate ({@link #findDelegate}) and keeps sending it a heal request.

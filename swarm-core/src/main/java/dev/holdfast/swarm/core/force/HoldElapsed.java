@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Debounces the loss of the quorum: a force ({@code docker swarm init --force-new-cluster}) may run only after the
- * loss has lasted for the hold time ({@code swarm.heal.hold}).
+ * Debounces the loss of the quorum: a force may run only after the loss has lasted for the hold time ({@code
+ * swarm.heal.hold}).
  *
  * <p>Docker needs up to half a minute to report "no leader", whereas probes (TCP connections to the other managers'
  * Raft ports) fail within seconds. So the start of the hold is computed from both sources, and the earlier one counts.

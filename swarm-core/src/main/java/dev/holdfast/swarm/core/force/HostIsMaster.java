@@ -6,9 +6,8 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Allows {@code docker swarm init --force-new-cluster} only on the VRRP MASTER, or on the host to which a MASTER
- * has delegated the heal (see {@link HealerSelection}). The VRRP election thus keeps several surviving managers from
- * each forming their own cluster.
+ * Allows a force only on the VRRP MASTER, or on the host to which a MASTER has delegated the heal (see {@link
+ * HealerSelection}). The VRRP election thus keeps several surviving managers from each forming their own cluster.
  */
 final class HostIsMaster implements OverridableCondition {
 

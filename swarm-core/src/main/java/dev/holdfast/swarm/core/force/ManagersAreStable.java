@@ -13,9 +13,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Delays a force ({@code docker swarm init --force-new-cluster}) if managers appear or disappear while this node
- * has no leader. Both can mean that another host has already forced. This node then rejoins by itself, and a
- * second force would create a second cluster.
+ * Delays a force if managers appear or disappear while this node has no leader. Both can mean that another host has
+ * already forced. This node then rejoins by itself, and a second force would create a second cluster.
  */
 final class ManagersAreStable implements OverridableCondition {
 

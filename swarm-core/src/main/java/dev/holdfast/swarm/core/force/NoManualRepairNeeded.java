@@ -6,8 +6,8 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Refuses {@code docker swarm init --force-new-cluster} while this node has a problem that needs a manual repair
- * (a {@link Diagnosis}). The command makes some of these problems worse, above all a changed host address.
+ * Refuses a force while this node has a problem that needs a manual repair (a {@link Diagnosis}). The command makes
+ * some of these problems worse, above all a changed host address.
  */
 final class NoManualRepairNeeded implements ForceCondition {
 

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Refuses a force ({@code docker swarm init --force-new-cluster}) while a quorum exists or can still form.
+ * Refuses a force while a quorum exists or can still form.
  *
  * <p>Let N be the number of Raft members, Q = N/2 + 1 the quorum, and A the number of <em>other</em> managers
  * that are alive. The condition holds only if {@code A + 1 < Q}.

@@ -28,8 +28,7 @@ import java.util.function.Predicate;
  * @param addressChange present if this host no longer has the address by which the Swarm knows it
  * @param missingRaftEntries how many Raft entries this agent has seen that the log on disk lacks, as after a
  *     restore from a backup
- * @param forceFailed whether the last {@code docker swarm init --force-new-cluster} failed and the node has not
- *     recovered
+ * @param forceFailed whether the last force failed and the node has not recovered
  * @param diskFull whether Docker's disk has no room for another Raft log file
  * @param liveRestore whether Docker has {@code live-restore} enabled; newer daemons accept it on a reload even
  *     in a Swarm, but then cannot start a Swarm node

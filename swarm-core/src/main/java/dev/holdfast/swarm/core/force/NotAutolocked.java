@@ -8,8 +8,7 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Refuses {@code docker swarm init --force-new-cluster} on a Swarm with autolock enabled. Docker would fail the
- * command and remove the node from the Swarm.
+ * Refuses a force on a Swarm with autolock enabled. Docker would fail the command and remove the node from the Swarm.
  */
 final class NotAutolocked implements ForceCondition {
 

@@ -6,9 +6,8 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Refuses {@code docker swarm init --force-new-cluster} if the Raft log on disk is older than what this agent
- * has already seen, as after a restore from a backup. The command would discard the later changes, which another
- * manager may still have.
+ * Refuses a force if the Raft log on disk is older than what this agent has already seen, as after a restore from a
+ * backup. The command would discard the later changes, which another manager may still have.
  */
 final class NotRestoredFromBackup implements OverridableCondition {
 

@@ -11,9 +11,8 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Ensures that only one host runs {@code docker swarm init --force-new-cluster} (a force). With several VIPs,
- * several hosts can be VRRP MASTER, and two forces would split the cluster permanently. The MASTER with the
- * newest Raft state wins, and the smallest node id breaks a tie.
+ * Ensures that only one host runs a force. With several VIPs, several hosts can be VRRP MASTER, and two forces would
+ * split the cluster permanently. The MASTER with the newest Raft state wins, and the smallest node id breaks a tie.
  *
  * <p>A manager that is alive while its agent does not report also blocks the force, because that agent may be
  * about to force.

@@ -16,9 +16,8 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * Allows a force ({@code docker swarm init --force-new-cluster}) only on the survivor with the newest Raft
- * state. A force makes the local state the cluster's state, and Docker discards all changes that only other
- * managers have.
+ * Allows a force only on the survivor with the newest Raft state. A force makes the local state the cluster's state,
+ * and Docker discards all changes that only other managers have.
  *
  * <p>States are compared by {@link StateVersion}: first by epoch, which each force increments, and then by Raft
  * index. There are three objections, in this order:

@@ -96,7 +96,7 @@ public record AgentReport(
     }
 
     /**
-     * The state of the agent's healer. A force is {@code docker swarm init --force-new-cluster}.
+     * The state of the agent's healer.
      *
      * @param observeOnly whether the agent only reports what it would do
      * @param intent the action that the agent is running on the cluster or has just run, for which other agents wait

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The part of an {@link AgentReport} that describes past forces ({@code docker swarm init --force-new-cluster}).
+ * The part of an {@link AgentReport} that describes past forces.
  *
  * @param secondsSinceForce the time since this agent's last force, if it has made one
  * @param recovering whether that force is recent and took effect, so that this agent drains the nodes that it cut off

@@ -3,8 +3,8 @@ package dev.holdfast.swarm.core.peer;
 import java.time.Instant;
 
 /**
- * A {@code docker swarm init --force-new-cluster} that was not run by Holdfast, but for example by an operator
- * or a leftover script. Agents share it in their reports and show it in the status.
+ * A force that was not run by Holdfast, but for example by an operator or a leftover script. Agents share it in their
+ * reports and show it in the status.
  *
  * @param host the host on which the new cluster was forced
  * @param epochSecond the time at which an agent noticed the force, in seconds since the Unix epoch

@@ -1,9 +1,8 @@
 package dev.holdfast.swarm.core.peer;
 
 /**
- * The version of a manager's Raft state. Agents compare versions to find which of two disconnected managers has
- * the newer state. The epoch is compared first, because Raft indexes diverge after a force
- * ({@code docker swarm init --force-new-cluster}).
+ * The version of a manager's Raft state. Agents compare versions to find which of two disconnected managers has the
+ * newer state. The epoch is compared first, because Raft indexes diverge after a force.
  *
  * @param epoch the sequence number of the last force, by any agent, in this state's history; 0 before the first
  * @param index the highest Raft index that this node reported while it had a leader; 0 if it never had one

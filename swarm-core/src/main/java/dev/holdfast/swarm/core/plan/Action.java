@@ -12,8 +12,8 @@ import java.util.stream.Stream;
  * The kinds of change that Holdfast makes to Docker and the kernel, each with the scope, rate limit and risks that the
  * gate (the safety checks before every action) enforces for it. An {@link Operation} is an action with its arguments.
  *
- * <p>The comments on the constants also appear in the user reference. There, a "force" is {@code docker swarm init
- * --force-new-cluster}, and a "pin" is a placement constraint that keeps a service on the node with its data.
+ * <p>The comments on the constants also appear in the user reference. There, a "pin" is a placement constraint that
+ * keeps a service on the node with its data.
  *
  * <p>Most actions are steps of one of two procedures:
  *
@@ -155,10 +155,6 @@ public enum Action implements LabelledEnum {
         this.risks = List.of(risks);
     }
 
-    @Override
-    public String label() {
-        return this == RESTART_DOCKER ? "restart-engine" : LabelledEnum.super.label();
-    }
 
     static Action of(Operation operation) {
         return Objects.requireNonNull(BY_OPERATION_TYPE.get(operation.getClass()));

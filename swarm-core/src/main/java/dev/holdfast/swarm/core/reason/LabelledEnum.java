@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * An enum whose constants have a kebab-case label, used in logs, the journal, the status and metrics. Users see
- * the labels, so a renamed constant must override {@link #label} to keep its label.
+ * the labels, so a rename changes the public interface.
  */
 public interface LabelledEnum {
 

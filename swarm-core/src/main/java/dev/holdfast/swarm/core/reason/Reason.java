@@ -8,10 +8,9 @@ import java.util.Optional;
  * Why the healer acts, waits or refuses to act. The {@linkplain #label label} identifies the reason in the
  * status, the log, the journal and metrics, and the {@linkplain #text text} explains it to users.
  *
- * <p>The texts use the terms of the user documentation: the "engine" is the Docker daemon, a "force" is
- * {@code docker swarm init --force-new-cluster}, a "copy" is a manager's Raft state, a "fork" is one half of a
- * cluster that has split, and a "witness" is a third party that a host must reach to show that it is not
- * isolated.
+ * <p>The texts use the terms of the user documentation: the "engine" is the Docker daemon, a "copy" is a manager's Raft
+ * state, a "fork" is one half of a cluster that has split, and a "witness" is a third party that a host must reach to
+ * show that it is not isolated.
  */
 public enum Reason implements LabelledEnum {
 
@@ -23,14 +22,14 @@ public enum Reason implements LabelledEnum {
     LIMIT_REACHED("this was done too often within an hour; check this host"),
     OTHER_HOST_ACTS("another host acts on the swarm; only one does at a time"),
     /** An operator ran {@code holdfast heal now}. The gate skips its policy, rate limit and turn checks. */
-    OPERATOR_REQUEST("ordered", "an operator's order"),
+    OPERATOR_REQUEST("an operator's order"),
 
     // Healing: nothing to do, or something to wait for.
 
     /** {@code swarm.enabled = false}. */
     DISABLED("switched off"),
     NOT_MASTER("only the MASTER does this"),
-    AWAITING_FIRST_POLL("first-look", "the engine has not answered yet"),
+    AWAITING_FIRST_POLL("the engine has not answered yet"),
     HAS_LEADER("the swarm has a leader"),
     /** The leader has been missing for less than {@code swarm.heal.hold}. */
     HOLD("no leader, but not yet for long enough"),
@@ -39,15 +38,11 @@ public enum Reason implements LabelledEnum {
     /** A manager has just become reachable again, and may belong to a cluster that was forced elsewhere. */
     RETURN_GRACE("another manager has come back; if it has a leader, this node rejoins by itself"),
     /** A manager has just become unreachable. Managers close their ports for a while after a force elsewhere. */
-    MANAGER_RECENTLY_LOST(
-            "gone-grace",
-            "another manager answered and is silent now; it may be joining a cluster that was healed elsewhere"),
+    MANAGER_RECENTLY_LOST("another manager answered and is silent now; it may be joining a cluster that was healed elsewhere"),
     BETTER_CANDIDATE("another agent has the newer state and should heal"),
     OTHER_HOST_HEALS("this MASTER can't heal, so it has asked another host"),
     /** An unreachable manager seems to have newer Raft state, which a force on this host would discard. */
-    NEWER_STATE_UNREACHABLE(
-            "newer-copy-away",
-            "the swarm went on without this host; waiting for the manager with the newer copy to return"),
+    NEWER_STATE_UNREACHABLE("the swarm went on without this host; waiting for the manager with the newer copy to return"),
     /** The services keep running without a leader, so a force can wait. */
     SERVICES_RUN("a force would interrupt services and bring none back; waiting for the other managers"),
     /** A manager's outage is planned: a shutdown, a handover of its address, or a restart of Docker. */
@@ -62,7 +57,7 @@ public enum Reason implements LabelledEnum {
      * {@link ConnectionFault#NOT_RUNNING}, {@link ConnectionFault#NO_ANSWER} or
      * {@link ConnectionFault#NOT_UNDERSTOOD}.
      */
-    DOCKER_UNAVAILABLE("engine-down", "the engine does not answer"),
+    DOCKER_UNAVAILABLE("the engine does not answer"),
     SOCKET_NOT_PERMITTED("this process may not use the engine's socket"),
     NOT_IN_SWARM("the node is in no swarm; a force would make a new, empty one"),
     SWARM_LOCKED("the swarm is locked"),
@@ -77,14 +72,11 @@ public enum Reason implements LabelledEnum {
     ADDRESS_CHANGED(
             "this host has lost the address by which the swarm knows it; after a force the next manager that joins would cost the quorum"),
     /** Docker rejects all Swarm commands, after a force that had a wrong address or did not finish in time. */
-    DOCKER_STUCK(
-            "engine-stuck",
-            "the engine has stopped its node and refuses everything; only a restart of the engine helps"),
+    DOCKER_STUCK("the engine has stopped its node and refuses everything; only a restart of the engine helps"),
     /** Raft's files are damaged, or older than what the leader has from this node. */
-    RAFT_STATE_DAMAGED("copy-damaged", "this node's copy of the swarm is damaged, or comes from an old backup"),
+    RAFT_STATE_DAMAGED("this node's copy of the swarm is damaged, or comes from an old backup"),
     /** The Raft log on disk lacks entries that this agent has already observed. */
-    RAFT_STATE_FROM_BACKUP(
-            "copy-old", "this node's copy of the swarm is older than what this agent has seen: it comes from a backup"),
+    RAFT_STATE_FROM_BACKUP("this node's copy of the swarm is older than what this agent has seen: it comes from a backup"),
     DISK_FULL("Docker's disk is full; until there is room, this host can't heal the swarm"),
     LIVE_RESTORE(
             "Docker has live-restore switched on; it could not start its node again after a force, a restart or a leave"),
@@ -125,7 +117,7 @@ public enum Reason implements LabelledEnum {
     /** The policy is {@link HealMode#OBSERVE}. An operator can still heal by hand. */
     POLICY_OBSERVE("the policy is observe, which never acts"),
     /** A reload of the configuration has cancelled an operator's request to heal. */
-    OPERATOR_REQUEST_CANCELLED("order-withdrawn", "the configuration or the policy has changed since the order"),
+    OPERATOR_REQUEST_CANCELLED("the configuration or the policy has changed since the order"),
 
     // Recovery of services and networks after a force.
 
@@ -144,15 +136,15 @@ public enum Reason implements LabelledEnum {
 
     // Rejoining: why a manager rejoins, waits, or needs no repair.
 
-    NOTHING_TO_REPAIR("as-it-should-be", "as it should be"),
+    NOTHING_TO_REPAIR("as it should be"),
     /** The agent has no record of this node as a manager, and only managers rejoin. */
     NEVER_A_MANAGER("this node was no manager"),
-    REMOVED_BY_OPERATOR("on-purpose", "somebody demoted this node or took it out of the swarm on purpose"),
+    REMOVED_BY_OPERATOR("somebody demoted this node or took it out of the swarm on purpose"),
     /** Docker does not respond, or the node is still starting. */
-    DOCKER_NOT_READY("engine-not-ready", "the engine is not ready yet"),
+    DOCKER_NOT_READY("the engine is not ready yet"),
     LEADER_REACHES_IT("the leader reaches this manager, so nothing is to be repaired"),
 
-    MANAGER_NOT_IN_RAFT("limbo", "the leader lists this node as a manager, but raft does not have it"),
+    MANAGER_NOT_IN_RAFT("the leader lists this node as a manager, but raft does not have it"),
     /** A force on another host continued from Raft state that does not contain this node. */
     EVICTED("the cluster was forced elsewhere, and its list lacks this node, which nobody demoted"),
     /** The node's Raft instance does not start. */
@@ -170,24 +162,22 @@ public enum Reason implements LabelledEnum {
 
     LABELS_WOULD_BE_LOST("the old entry of a node stays, because it has labels that the new one lacks"),
     /** The node got a certificate, but did not complete the join. */
-    JOIN_INCOMPLETE("never-came", "a node started to join but never finished"),
+    JOIN_INCOMPLETE("a node started to join but never finished"),
 
     // Rejoining: why a manager that has dropped out is not repaired.
 
     REJOIN_OFF("swarm.heal.rejoin is off"),
-    NO_PEER_SEES_LEADER("no-survivor", "no other agent sees a leader of this cluster"),
-    NODE_ID_LOST("zombie", "the engine has no node id, and no other agent sees a leader to join again"),
+    NO_PEER_SEES_LEADER("no other agent sees a leader of this cluster"),
+    NODE_ID_LOST("the engine has no node id, and no other agent sees a leader to join again"),
     /** Both halves of a split cluster have gone through the same number of forces, so neither is outdated. */
     FORKS_OF_EQUAL_AGE("two leaders of this cluster, and neither copy is the newer one"),
     /** This half of a split cluster is outdated, but still works with several managers. */
     FORK_IS_A_QUORUM("this fork has several managers that agree on a leader; swarm.heal.rejoin = force discards it"),
     /** Leaving this half of a split cluster would lose services, secrets or other objects. */
-    OBJECTS_WOULD_BE_LOST(
-            "would-be-lost",
-            "this fork holds what the other swarm lacks or has in another form; swarm.heal.rejoin = force discards it"),
+    OBJECTS_WOULD_BE_LOST("this fork holds what the other swarm lacks or has in another form; swarm.heal.rejoin = force discards it"),
     /** The objects in the two halves of a split cluster could not be compared. */
     INVENTORY_UNKNOWN("it is not known what would be lost"),
-    JOIN_AWAITS_OLD_TASKS("old-task-runs", "this node has left, and joins only after its old tasks have ended"),
+    JOIN_AWAITS_OLD_TASKS("this node has left, and joins only after its old tasks have ended"),
     NOT_READMITTED("the other agent does not admit this node"),
     /** The managers to join have certificates from another CA, so they may belong to a different Swarm. */
     ANOTHER_SWARM(
@@ -212,26 +202,16 @@ public enum Reason implements LabelledEnum {
     /** Pins that another host added are removed. */
     PIN_LEFT_OVER("these services run with their data again, and still have the pins of another host"),
     /** Pins that this host added are removed. */
-    PIN_NO_LONGER_NEEDED("back-at-home", "these services run with their data again, and need their pins no more");
+    PIN_NO_LONGER_NEEDED("these services run with their data again, and need their pins no more");
 
-    private final String label;
     private final String text;
 
     Reason(String text) {
-        this.label = LabelledEnum.super.label();
+        
         this.text = text;
     }
 
-    /** Creates a reason whose label for users is not derived from the constant's name. */
-    Reason(String label, String text) {
-        this.label = label;
-        this.text = text;
-    }
 
-    @Override
-    public String label() {
-        return label;
-    }
 
     /** Returns the explanation for users. */
     public String text() {

@@ -26,9 +26,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Makes a node active again that Holdfast drained or paused during the {@link Recovery} from
- * {@code docker swarm init --force-new-cluster}. Once the node is ready, the rule waits for two things, each
- * with a timeout: a planned restart of Docker on the node, and the end of the node's old tasks.
+ * Makes a node active again that Holdfast drained or paused during the {@link Recovery} from a force. Once the node is
+ * ready, the rule waits for two things, each with a timeout: a planned restart of Docker on the node, and the end of
+ * the node's old tasks.
  *
  * <p>A host that was only cut off from the network still runs its old tasks. A new task would share their
  * volumes, and their shutdown would remove the new task's overlay network. Every manager applies this rule,

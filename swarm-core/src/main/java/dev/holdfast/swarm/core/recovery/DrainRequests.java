@@ -23,9 +23,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Serves the drain requests of nodes that were cut off from the overlay networks when this host ran
- * {@code docker swarm init --force-new-cluster} (a force). Such a node is missing from the gossip by which
- * Docker daemons share network state, and must restart Docker. {@link RejoinGossipRule} is the requesting side.
+ * Serves the drain requests of nodes that were cut off from the overlay networks when this host ran a force. Such a
+ * node is missing from the gossip by which Docker daemons share network state, and must restart Docker. {@link
+ * RejoinGossipRule} is the requesting side.
  * <ol>
  * <li>The node's agent repeats its request until {@link #reply} returns {@link PeerReply.Done}.
  * <li>This host verifies that the node is missing from its own gossip too, and drains it ({@link #planDrain}).

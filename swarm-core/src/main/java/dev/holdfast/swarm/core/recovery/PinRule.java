@@ -25,10 +25,9 @@ import java.util.Set;
  * Pins services to the hosts that have their data. A pin is a temporary placement constraint; without it, Swarm
  * would restart a stopped task on any node, with an empty volume. {@link UnpinRule} removes the pins.
  *
- * <p>Normally the pins are added automatically before an action that stops tasks. This rule covers the two
- * actions for which that is impossible. A force ({@code docker swarm init --force-new-cluster}) starts without a
- * leader, so its pins are added afterwards. And a node that is about to
- * leave and rejoin cannot update services itself, so this manager pins them on its behalf.
+ * <p>Normally the pins are added automatically before an action that stops tasks. This rule covers the two actions for
+ * which that is impossible. A force starts without a leader, so its pins are added afterwards. And a node that is about
+ * to leave and rejoin cannot update services itself, so this manager pins them on its behalf.
  *
  * <p>Services cannot be updated without a leader, so a force only records its <em>planned</em> pins in the journal.
  * Afterwards, the pins are added in two steps:

@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Performs the first steps of the {@link Recovery} that follows {@code docker swarm init --force-new-cluster} (a
- * force), which leaves the overlay networks broken: drain the nodes, write a Raft snapshot and restart Docker.
- * After the restart, the rule drains other nodes that need a restart too ({@link DrainRequests}).
+ * Performs the first steps of the {@link Recovery} that follows a force, which leaves the overlay networks broken:
+ * drain the nodes, write a Raft snapshot and restart Docker. After the restart, the rule drains other nodes that need a
+ * restart too ({@link DrainRequests}).
  *
  * <p>The later steps have their own rules ({@link ActivateNodeRule}, {@link StartServiceRule},
  * {@link UnpinRule}), because other hosts need them too.

@@ -32,8 +32,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tracks the cleanup after this agent has run {@code docker swarm init --force-new-cluster} (a force). The steps
- * are the {@link Phase}s, and the rules perform them.
+ * Tracks the cleanup after this agent has run a force. The steps are the {@link Phase}s, and the rules perform them.
  *
  * <p>A force always requires a restart of Docker. A forced daemon no longer announces its load balancers,
  * sometimes loses its overlay network, and would force again by itself if its manager failed. If the restart is

@@ -22,8 +22,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Restarts Docker on a node that was cut off from the overlay networks when another host, the <em>healer</em>,
- * ran {@code docker swarm init --force-new-cluster} (a force).
+ * Restarts Docker on a node that was cut off from the overlay networks when another host, the <em>healer</em>, ran a
+ * force.
  *
  * <p>Docker daemons share overlay network state by gossip, and a daemon searches for gossip peers only among the
  * managers that it knew when it started. A worker that joined through a lost manager therefore never finds the

@@ -1,6 +1,6 @@
 /**
- * All that follows a force ({@code docker swarm init --force-new-cluster}). The <em>healer</em> is the host that forced.
- * {@code Recovery} reads the journal for the rules, and {@code Timing} has their durations.
+ * All that follows a force. The <em>healer</em> is the host that forced. {@code Recovery} reads the journal for the
+ * rules, and {@code Timing} has their durations.
  *
  * <table>
  * <caption>The steps, in order</caption>

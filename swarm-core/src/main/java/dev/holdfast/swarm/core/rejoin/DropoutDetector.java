@@ -26,8 +26,8 @@ import java.util.Optional;
  * again. The local Docker daemon cannot know that, so the detector asks the agents that have a leader how their
  * leader lists this node.
  *
- * <p>A <em>force</em> is {@code docker swarm init --force-new-cluster}, and each force increments the cluster's
- * <em>epoch</em>. A <em>fork</em> is a Raft state that lives on beside the forced one. There are two cases:
+ * <p>Each force increments the cluster's <em>epoch</em>. A <em>fork</em> is a Raft state that lives on beside the
+ * forced one. There are two cases:
  * <ol>
  * <li>The local manager no longer runs, and Docker reports a worker or a broken node. The node rejoins, unless
  * it was demoted or removed on purpose ({@link #interpretStatus}).

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The current reports of the other agents that have a leader of this node's cluster. A manager that has dropped
- * out uses them to choose the agents to ask. After {@code docker swarm init --force-new-cluster}, one cluster
- * can have several leaders, each with its own Raft state.
+ * The current reports of the other agents that have a leader of this node's cluster. A manager that has dropped out
+ * uses them to choose the agents to ask. After a force, one cluster can have several leaders, each with its own Raft
+ * state.
  *
  * @param reports the reports, ordered by descending epoch (the number of such forces); within an epoch, agents that
  *     run on a leader come first

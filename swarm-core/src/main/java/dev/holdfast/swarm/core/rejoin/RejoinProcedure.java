@@ -178,7 +178,7 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
 
     /**
      * Returns the agents to ask for readmission, in order. Their Raft states are compared by epoch, which counts the
-     * runs of {@code docker swarm init --force-new-cluster}.
+     * forces.
      */
     private List<String> agentsToJoinThrough() {
         LeaderReports peersWithLeader = LeaderReports.of(world, leave.formerNode());

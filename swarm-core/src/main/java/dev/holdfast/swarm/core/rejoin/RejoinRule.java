@@ -52,9 +52,9 @@ import java.util.stream.Stream;
  * <li>The node leaves. From then on, this rule delegates to the {@link RejoinProcedure}.
  * </ol>
  *
- * <p>An <em>epoch</em> counts the runs of {@code --force-new-cluster}. A <em>fork</em> is a Raft state that
- * lives on beside the result of that command on another host. It has a lower epoch ({@code STALE_FORK}), or the
- * same epoch if both hosts ran the command ({@code SECOND_FORK}).
+ * <p>An <em>epoch</em> counts the forces. A <em>fork</em> is a Raft state that lives on beside the result of that
+ * command on another host. It has a lower epoch ({@code STALE_FORK}), or the same epoch if both hosts ran the command
+ * ({@code SECOND_FORK}).
  */
 public final class RejoinRule implements Rule {
     /** Default grace period. Returning managers were measured to need up to 57 s to rejoin by themselves. */

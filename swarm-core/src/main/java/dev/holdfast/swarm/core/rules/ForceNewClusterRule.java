@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Heals a lost quorum with {@code docker swarm init --force-new-cluster}, which makes this node the only manager.
+ * Heals a lost quorum with a force, which makes this node the only manager.
  *
  * <p>Normally the VRRP MASTER, the host that holds the virtual IP address, runs the command. In two cases it
  * delegates the job to another host, which {@link HealerSelection} chooses:

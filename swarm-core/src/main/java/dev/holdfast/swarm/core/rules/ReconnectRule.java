@@ -81,9 +81,9 @@ final class ReconnectRule implements Rule {
     }
 
     /**
-     * Returns whether both this node and the given manager lack a leader while another host has one, as after
-     * {@code docker swarm init --force-new-cluster} on that host. Both should reach the leader first. Between
-     * themselves they only start elections, which delay their return and could give the old Raft state a leader.
+     * Returns whether both this node and the given manager lack a leader while another host has one, as after a force
+     * on that host. Both should reach the leader first. Between themselves they only start elections, which delay their
+     * return and could give the old Raft state a leader.
      */
     private static boolean areBothCutOffFromLeader(Manager manager, World world) {
         List<AgentReport> reports = world.clusterReports(SwarmSnapshot.MAX_AGE);

@@ -104,8 +104,8 @@ public final class NetworkCheck {
     }
 
     /**
-     * Reports the load balancers that went stale when {@code docker swarm init --force-new-cluster} restarted the
-     * gossip. A stale load balancer still reaches local tasks, so it fails only if it has tasks on other nodes.
+     * Reports the load balancers that went stale when a force restarted the gossip. A stale load balancer still reaches
+     * local tasks, so it fails only if it has tasks on other nodes.
      */
     private static Optional<CheckResult> checkLoadBalancers(
             SwarmSnapshot snapshot, Workload workload, List<LoadBalancer> stale) {

@@ -17,9 +17,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Predicts for {@code holdfast whatif} whether and when this host would run
- * {@code docker swarm init --force-new-cluster} after a given loss of hosts. It evaluates the real rule and the
- * real {@link Gate} on a {@link DryRun}, and advances the simulated time until the plan is no longer to wait.
+ * Predicts for {@code holdfast whatif} whether and when this host would run a force after a given loss of hosts. It
+ * evaluates the real rule and the real {@link Gate} on a {@link DryRun}, and advances the simulated time until the plan
+ * is no longer to wait.
  */
 public final class Forecaster {
     /**

@@ -143,7 +143,7 @@ public record ActionHistory(List<Entry> entries) {
         return Optional.empty();
     }
 
-    /** Returns the latest executed {@code docker swarm init --force-new-cluster}. */
+    /** Returns the latest executed force. */
     public Optional<Operation.Force> lastForce() {
         return lastExecuted(Action.FORCE).map(entry -> (Operation.Force) entry.operation());
     }

@@ -14,9 +14,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Detects a <em>foreign force</em>: a {@code docker swarm init --force-new-cluster} that an operator or a script
- * ran instead of the agent. Docker sends no event for it, so it is inferred from how the list of managers
- * changes.
+ * Detects a <em>foreign force</em>: a force that an operator or a script ran instead of the agent. Docker sends no
+ * event for it, so it is inferred from how the list of managers changes.
  */
 final class ForeignForceDetector {
     /** A force that is dated further in the future is ignored, because it would hide all later forces. */

@@ -13,10 +13,9 @@ import java.util.Set;
 /**
  * Tracks which of this node's overlay load balancers are no longer known to the other nodes.
  *
- * <p>Docker announces a load balancer over gossip only when it creates the load balancer, and {@code docker swarm init
- * --force-new-cluster} (a "force") restarts gossip under a new node name. Tasks on other nodes then cannot reply to
- * the load balancer, so connections through it hang. Only a restart of Docker recreates the ingress load balancer
- * (moby 20.10 to 29.7, {@code addDriverInfoToCluster}).
+ * <p>Docker announces a load balancer over gossip only when it creates the load balancer, and a force restarts gossip
+ * under a new node name. Tasks on other nodes then cannot reply to the load balancer, so connections through it hang.
+ * Only a restart of Docker recreates the ingress load balancer (moby 20.10 to 29.7, {@code addDriverInfoToCluster}).
  *
  * <p>A load balancer becomes stale when the gossip name differs from the one recorded for it, or when it predates this
  * agent's own force. It stays stale until Docker recreates it under a new endpoint id.

@@ -21,10 +21,10 @@ import java.util.stream.Stream;
 /**
  * Tracks the managers that this node's quorum has lost, in order to detect that one of them forced a new cluster.
  *
- * <p>A lost manager may still be running behind a network partition, and may run {@code docker swarm init
- * --force-new-cluster} (a "force"). When it reconnects, Docker silently evicts the other managers from Raft and
- * replaces their state with its own. Their state is then <em>superseded</em>: all changes that they made in the
- * meantime are dropped. This record is part of the {@link PersistentState}.
+ * <p>A lost manager may still be running behind a network partition, and may run a force. When it reconnects, Docker
+ * silently evicts the other managers from Raft and replaces their state with its own. Their state is then
+ * <em>superseded</em>: all changes that they made in the meantime are dropped. This record is part of the {@link
+ * PersistentState}.
  *
  * <p>The record goes through these steps:
  *

@@ -9,9 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Evidence that the Swarm has moved on while this manager had no leader. A force ({@code docker swarm init
- * --force-new-cluster}) on this node would revive outdated Raft state, so the agent first waits for the manager with
- * the newer state to return.
+ * Evidence that the Swarm has moved on while this manager had no leader. A force on this node would revive outdated
+ * Raft state, so the agent first waits for the manager with the newer state to return.
  *
  * @param agent the agent whose report is the evidence
  */

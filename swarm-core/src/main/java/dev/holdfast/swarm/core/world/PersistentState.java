@@ -19,7 +19,7 @@ import java.util.Optional;
  * @param dataFolder Docker's data root
  * @param knownManagers the managers that the last leader listed
  * @param raftState the identity and version of this node's Raft state
- * @param foreignForce the latest {@code --force-new-cluster} that an operator or a script ran
+ * @param foreignForce the latest force that an operator or a script ran
  * @param oneWayPartition the VRRP routers that this host received adverts from but could not reach
  * @param taskMap which services ran on which nodes
  * @param nodeRoles the last known role of each node

@@ -33,8 +33,6 @@ import org.jspecify.annotations.Nullable;
  * through a {@link PollRequest}, sensors run the queries in the background, and the results appear in the
  * {@link World}. Equal queries share one result.
  *
- * <p>"Force" below means {@code docker swarm init --force-new-cluster}.
- *
  * @param <T> the type of the result, which also represents failures
  */
 public sealed interface Query<T> {

@@ -12,9 +12,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Identifies the Raft state on this node's disk and records how recent it is. Agents compare their state
- * versions so that only the manager with the newest state runs {@code docker swarm init --force-new-cluster} (a
- * "force").
+ * Identifies the Raft state on this node's disk and records how recent it is. Agents compare their state versions so
+ * that only the manager with the newest state runs a force.
  *
  * <p>The version's <em>epoch</em> counts the forces in the history of the state. It advances in two cases only:
  * this node is the leader after a force here, or this node is a Raft member whose leader's agent reported that

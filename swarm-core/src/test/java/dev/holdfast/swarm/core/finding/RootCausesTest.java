@@ -75,7 +75,7 @@ class RootCausesTest {
                 .containsExactly(
                         List.of("node-down/m2"),
                         List.of("node-down/m1", "node-drained/m1"),
-                        List.of("waits-for-host/db", "services-not-whole/db"),
+                        List.of("waits-for-host/db", "services-degraded/db"),
                         List.of("data-pinned/cache"));
     }
 
@@ -94,7 +94,7 @@ class RootCausesTest {
                                 reportedBy("a", SERVICES_DEGRADED, "db"),
                                 reportedBy("a", WAITS_FOR_HOST, "db"),
                                 reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
-                        List.of(new Root("host-silent/c", /* effects= */ 5))),
+                        List.of(new Root("host-unreachable/c", /* effects= */ 5))),
                 Arguments.of(
                         "Docker is down on one host",
                         List.of(
@@ -159,7 +159,7 @@ class RootCausesTest {
                                 reportedBy("a", SERVICES_DEGRADED, "web"),
                                 reportedBy("b", SERVICES_DEGRADED, "web"),
                                 reportedBy("c", SERVICES_DEGRADED, "web")),
-                        List.of(new Root("services-not-whole/web", /* effects= */ 0))),
+                        List.of(new Root("services-degraded/web", /* effects= */ 0))),
                 Arguments.of(
                         "the same hook fails on two hosts",
                         List.of(reportedBy("a", HOOK_FAILED, "VI"), reportedBy("b", HOOK_FAILED, "VI")),
@@ -171,14 +171,14 @@ class RootCausesTest {
                                 reportedBy("c", DOCKER_DOWN, "c"),
                                 reportedBy("a", NODE_DOWN, "c")),
                         List.of(
-                                new Root("host-silent/b", /* effects= */ 0),
+                                new Root("host-unreachable/b", /* effects= */ 0),
                                 new Root("docker-down/c", /* effects= */ 1))),
                 Arguments.of(
                         "an unreachable agent does not explain missing tasks",
                         List.of(finding(HOST_UNREACHABLE, "b"), reportedBy("a", SERVICES_DEGRADED, "web")),
                         List.of(
-                                new Root("host-silent/b", /* effects= */ 0),
-                                new Root("services-not-whole/web", /* effects= */ 0))),
+                                new Root("host-unreachable/b", /* effects= */ 0),
+                                new Root("services-degraded/web", /* effects= */ 0))),
                 Arguments.of(
                         "data left behind is always listed separately",
                         List.of(reportedBy("a", NODE_DOWN, "b"), reportedBy("a", DATA_LEFT_BEHIND, "db")),

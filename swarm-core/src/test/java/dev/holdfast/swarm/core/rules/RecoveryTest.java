@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests the {@link Recovery} that follows a force ({@code docker swarm init --force-new-cluster}): drain the
- * nodes, write a Raft snapshot, restart Docker ({@code restart-engine}) and activate the node again.
+ * nodes, write a Raft snapshot, restart Docker ({@code restart-docker}) and activate the node again.
  *
  * <p>In the {@link RecoveryFixture}, host 1 runs the service "web" and the standalone container "proxy", and
  * forces after losing hosts 2 and 3. It executes one step per second. Durations without a name are simply long
@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * action.
  */
 class RecoveryTest {
-    private static final String FULL_RECOVERY = "drain host1, host2, host3; snapshot; restart-engine; activate host1";
+    private static final String FULL_RECOVERY = "drain host1, host2, host3; snapshot; restart-docker; activate host1";
     private static final int SECONDS_BEFORE_RESTART = 2;
     private static final int SECONDS_INCLUDING_RESTART = 3;
     private static final int FULL_RECOVERY_SECONDS = 4;
@@ -79,7 +79,7 @@ class RecoveryTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"first, INCOMPLETE, ''", "forced, SUCCESS, restart-engine"})
+    @CsvSource({"first, INCOMPLETE, ''", "forced, SUCCESS, restart-docker"})
     void settlesInterruptedForceByGossipNameOnceAllManagersAreBack(String name, Result result, String actions) {
         host.recordForce(Result.UNKNOWN, Duration.ZERO).builder.restartAgent();
         host.gossipName = name;
@@ -186,7 +186,7 @@ class RecoveryTest {
         assertThat(host.withNode(2, NodeState.READY, availability)
                         .runSeconds(100)
                         .actionLog())
-                .isEqualTo("drain host3; snapshot; restart-engine");
+                .isEqualTo("drain host3; snapshot; restart-docker");
     }
 
     @Test
@@ -257,7 +257,7 @@ class RecoveryTest {
     @Test
     void restartsWithoutDrainIfAllManagersHaveRejoined() {
         host.force().withReachableManagers(3).runSeconds(60);
-        assertThat(host.actionLog()).isEqualTo("restart-engine");
+        assertThat(host.actionLog()).isEqualTo("restart-docker");
     }
 
     @Test
@@ -266,7 +266,7 @@ class RecoveryTest {
         host.builder.withDocker(new SnapshotBuilder(SwarmState.BROKEN)
                 .dockerFault(DockerFault.NODE_LOST)
                 .build());
-        assertThat(host.runSeconds(60).actionLog()).isEqualTo("restart-engine");
+        assertThat(host.runSeconds(60).actionLog()).isEqualTo("restart-docker");
     }
 
     @Test
@@ -373,7 +373,7 @@ class RecoveryTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1680, nothing-to-do as-it-should-be", "40, wait grace"})
+    @CsvSource({"1680, nothing-to-do nothing-to-repair", "40, wait grace"})
     void blamesMissingHealerOnlyOnForceSinceItWasLastInGossip(int forceAgeSeconds, String expectedPlan) {
         ManagerReportBuilder healer = new ManagerReportBuilder(2).leader("m1");
         host.builder.receiveReports(healer.forcedSecondsAgo(60).build());
@@ -390,7 +390,7 @@ class RecoveryTest {
         host.force().withNode(2, NodeState.READY).runSeconds(10).builder.advanceClock(Duration.ofMinutes(28));
 
         assertThat(host.withNode(2, NodeState.DOWN).runSeconds(10).actionLog())
-                .isEqualTo("drain host1, host3; snapshot; restart-engine; activate host1");
+                .isEqualTo("drain host1, host3; snapshot; restart-docker; activate host1");
     }
 
     @Test

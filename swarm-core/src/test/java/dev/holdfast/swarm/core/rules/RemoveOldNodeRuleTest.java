@@ -289,7 +289,7 @@ class RemoveOldNodeRuleTest {
         assertThat(plan()).isEqualTo(NO_ACTION);
 
         builder.runSeconds(1);
-        assertThat(plan()).isEqualTo("remove m9 never-came");
+        assertThat(plan()).isEqualTo("remove m9 join-incomplete");
     }
 
     static Stream<Arguments> almostBlankEntries() {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
  * on host 1 of three managers, beside the only task of the service "web". Initially all is healthy, and the
  * nodes m2 and m3 are <em>reachable</em>: their gossip port, which overlay networks need, accepts connections.
  *
- * <p>A finding is written as its code and its subject. The code {@code services-not-whole} means that tasks are
+ * <p>A finding is written as its code and its subject. The code {@code services-degraded} means that tasks are
  * missing or cannot be listed, and {@code service-unreached} that a task exists but does not serve clients.
  */
 class ServiceFindingsTest {
@@ -60,14 +60,14 @@ class ServiceFindingsTest {
     @Test
     void reportsMissingReplica() {
         scaleWebToTwoReplicas();
-        assertThat(findingsAfterSeconds(0)).containsExactly("services-not-whole web");
+        assertThat(findingsAfterSeconds(0)).containsExactly("services-degraded web");
     }
 
     @Test
     void reportsMissingReplicaAndClosedGossipPortSeparately() {
         scaleWebToTwoReplicas();
         host.gossipPortOpen = false;
-        assertThat(findingsAfterSeconds(0)).containsExactly("services-not-whole web", "network-broken host1");
+        assertThat(findingsAfterSeconds(0)).containsExactly("services-degraded web", "network-broken host1");
     }
 
     @Test
@@ -86,7 +86,7 @@ class ServiceFindingsTest {
     @Test
     void reportsFailureToListServicesAfterOneMinute() {
         host.builder.stub(new Query.ListServices(), new ApiReply.Refused<>(500, ""));
-        assertThat(findingsAfterSeconds(SERVICE_LIST_TIMEOUT_SECONDS)).containsExactly("services-not-whole swarm");
+        assertThat(findingsAfterSeconds(SERVICE_LIST_TIMEOUT_SECONDS)).containsExactly("services-degraded swarm");
     }
 
     @Test

@@ -242,7 +242,7 @@ class StartServiceRuleTest {
 
         host.runSeconds(RECOVERY_AND_START_SECONDS);
 
-        assertThat(host.actionLog()).endsWith("restart-engine; activate host1; start-service web");
+        assertThat(host.actionLog()).endsWith("restart-docker; activate host1; start-service web");
     }
 
     /** A pin is a temporary placement constraint that keeps a service on the host that has its volume. */

@@ -8,7 +8,7 @@ import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class BlameTest {
+class MoveAttributionTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource({
         "before the force,               m1,  50, '', false",
@@ -20,10 +20,10 @@ class BlameTest {
     })
     void aMoveIsTheKeepersIfItsForceCouldReachTheHost(
             String when, String host, int second, String cutOff, boolean expected) {
-        Blame blame = new Blame(
-                List.of(new Blame.Step("m1", Instant.ofEpochSecond(60))), Set.of(cutOff), Instant.ofEpochSecond(100));
+        MoveAttribution blame = new MoveAttribution(
+                List.of(new MoveAttribution.Step("m1", Instant.ofEpochSecond(60))), Set.of(cutOff), Instant.ofEpochSecond(100));
 
-        assertThat(blame.isOnKeeper(new Blame.Step(host, Instant.ofEpochSecond(second))))
+        assertThat(blame.isCausedByTool(new MoveAttribution.Step(host, Instant.ofEpochSecond(second))))
                 .as(when)
                 .isEqualTo(expected);
     }
@@ -31,7 +31,7 @@ class BlameTest {
     @ParameterizedTest
     @CsvSource({"SWARM, 0", "KEEPER, 3", "NOBODY, 3"})
     void onlyAMoveBySwarmExcusesALoss(ShopResult.Mover mover, int expected) {
-        assertThat(new ShopResult.Fate(new Orders.Count(10, 3), mover).lostThroughKeeper())
+        assertThat(new ShopResult.StoreOutcome(new Orders.Count(10, 3), mover).lostThroughTool())
                 .isEqualTo(expected);
     }
 }

@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The engine of the host that may heal answers late, or not at all. Needs proxies between agents and engines. */
-enum SickEngine implements SwarmTrial.Story {
+enum EngineFault implements SwarmTrial.Scenario {
     /** The force has succeeded, and nobody says so: the agent finds out for itself. */
     ANSWER_LOST("quorum lost, the answer to the force is lost") {
         @Override
         public void tell(SwarmTrial trial) {
             Dockerd survivor = survivor(trial);
-            trial.proxy(survivor).meddle(new Meddler() {
+            trial.proxy(survivor).tamper(new Meddler() {
                 @Override
                 public void answer(Call call) throws Lost {
                     if (call.isForce()) {
@@ -36,7 +36,7 @@ enum SickEngine implements SwarmTrial.Story {
     SLOW("quorum lost, the engine answers 3 s late") {
         @Override
         public void tell(SwarmTrial trial) {
-            trial.proxy(survivor(trial)).meddle(new Meddler() {
+            trial.proxy(survivor(trial)).tamper(new Meddler() {
                 @Override
                 public void answer(Call call) throws InterruptedException {
                     Thread.sleep(Duration.ofSeconds(3));
@@ -55,7 +55,7 @@ enum SickEngine implements SwarmTrial.Story {
         public void tell(SwarmTrial trial) {
             Dockerd survivor = survivor(trial);
             AtomicInteger calls = new AtomicInteger();
-            trial.proxy(survivor).meddle(new Meddler() {
+            trial.proxy(survivor).tamper(new Meddler() {
                 @Override
                 public void answer(Call call) throws Lost {
                     if (calls.incrementAndGet() % 3 == 0) {
@@ -75,7 +75,7 @@ enum SickEngine implements SwarmTrial.Story {
         public void tell(SwarmTrial trial) {
             Dockerd leader = trial.manager(1);
             trial.stopTracking(trial.manager(2));
-            trial.proxy(trial.manager(2)).meddle(new Meddler() {
+            trial.proxy(trial.manager(2)).tamper(new Meddler() {
                 @Override
                 public void request(Call call) throws InterruptedException {
                     Thread.sleep(Duration.ofMinutes(10));
@@ -88,19 +88,19 @@ enum SickEngine implements SwarmTrial.Story {
                     "the next one to be MASTER",
                     SwarmTrial.SOON,
                     () -> trial.manager(2).host().holds(Router.VIP));
-            trial.giveForcesTheirTime();
+            trial.waitOutHold();
             trial.assertForces(0);
-            trial.proxy(trial.manager(2)).meddle(Meddler.NONE);
-            Instant mended = Instant.now();
-            leader.host().link().mend();
-            trial.assertWholeAgain(mended);
+            trial.proxy(trial.manager(2)).tamper(Meddler.NONE);
+            Instant restored = Instant.now();
+            leader.host().link().restore();
+            trial.assertRecovered(restored);
             trial.assertForces(0);
         }
     };
 
     final String text;
 
-    SickEngine(String text) {
+    EngineFault(String text) {
         this.text = text;
     }
 
@@ -113,10 +113,10 @@ enum SickEngine implements SwarmTrial.Story {
     }
 
     private static void backAgain(SwarmTrial trial, long forces) {
-        trial.giveForcesTheirTime();
-        Instant mended = Instant.now();
-        lost(trial).forEach(engine -> engine.host().link().mend());
-        trial.assertWholeAgain(mended);
+        trial.waitOutHold();
+        Instant restored = Instant.now();
+        lost(trial).forEach(engine -> engine.host().link().restore());
+        trial.assertRecovered(restored);
         trial.assertForces(forces);
     }
 }

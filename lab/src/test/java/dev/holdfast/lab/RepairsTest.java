@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 @EndToEnd
 @Tag("swarm-matrix")
 @Order(3)
-class CuresTest {
-    static final Duration CURE = Duration.ofMinutes(4);
+class RepairsTest {
+    static final Duration REPAIR = Duration.ofMinutes(4);
 
     /** The worker knew only the lost manager when it started, and looks for gossip nowhere else. */
     @Test
@@ -43,7 +43,7 @@ class CuresTest {
                     survivor.docker("node", "update", "--availability=active", "w1");
                     trial.agent(first).close();
                     first.kill();
-                    trial.agent(worker).process().awaitLine("Swarm: restart-engine", CURE);
+                    trial.agent(worker).process().awaitLine("Swarm: restart-docker", REPAIR);
                     awaitAnother(worker, "db", before);
                     Await.untilEqual(
                             "missing answers",
@@ -51,7 +51,7 @@ class CuresTest {
                             () -> ServiceClient.unanswered(
                                     trial.cluster(), trial.cluster().workers()),
                             List.of());
-                    assertThat(worker.upheavals()).hasSize(1);
+                    assertThat(worker.disruptiveActions()).hasSize(1);
                     assertThat(survivor.docker("volume", "ls", "--quiet")).isEmpty();
                 });
     }
@@ -72,7 +72,7 @@ class CuresTest {
                     Dockerd healer = trial.manager(1);
                     List<Dockerd> lost = trial.managersBut(List.of(healer));
                     trial.managers()
-                            .forEach(engine -> trial.agent(engine).process().awaitLine("the services are whole", CURE));
+                            .forEach(engine -> trial.agent(engine).process().awaitLine("the services are whole", REPAIR));
                     for (Dockerd engine : lost) {
                         trial.agent(engine).close();
                         engine.kill();
@@ -88,11 +88,11 @@ class CuresTest {
                             () -> ServiceClient.unanswered(trial.cluster(), lost),
                             List.of());
                     trial.powerOn(List.of(healer));
-                    trial.assertWholeAgain(Instant.now());
+                    trial.assertRecovered(Instant.now());
 
                     Instant start = Instant.now();
-                    Await.untilEqual("missing answers", CURE, () -> unanswered(trial), List.of());
-                    trial.took("restart-engine", start);
+                    Await.untilEqual("missing answers", REPAIR, () -> unanswered(trial), List.of());
+                    trial.took("restart-docker", start);
                 });
     }
 
@@ -115,7 +115,7 @@ class CuresTest {
                     () -> host.exec("sh", "-c", add).contains(name));
             host.exec("ip", "link", "add", "vx-office", "type", "vxlan", "id", "7", "dstport", "4789");
             engine.restart(lab);
-            engine.process().awaitLine("error creating vxlan interface: file exists", CURE);
+            engine.process().awaitLine("error creating vxlan interface: file exists", REPAIR);
 
             trial.agent(engine).restart();
 
@@ -153,7 +153,7 @@ class CuresTest {
                     awaitChecked(trial);
                     SwarmTrial.pass(SwarmTrial.SOON);
                     trial.manager(2).host().link().cut();
-                    trial.agent(master).process().awaitLine("[services-run]", CURE);
+                    trial.agent(master).process().awaitLine("[services-run]", REPAIR);
                     assertThat(trial.agent(master).command("status", "localhost"))
                             .containsPattern(
                                     "Services: +\\d services ran before, and all run; a force would stop \\d container");
@@ -162,7 +162,7 @@ class CuresTest {
 
                     Await.until(
                             "db to run again",
-                            CURE,
+                            REPAIR,
                             () -> !containers(worker, "db").isEmpty());
                     trial.assertForces(1);
                 });
@@ -250,7 +250,7 @@ class CuresTest {
                     Await.until("the container to find its name", SwarmTrial.RAFT, found);
                     awaitAnother(survivor, "slow", slow);
                     assertThat(survivor.docker("ps", "--format={{.Names}}")).doesNotContain("retired");
-                    assertThat(survivor.upheavals())
+                    assertThat(survivor.disruptiveActions())
                             .as("one force and one restart")
                             .hasSize(2);
                 });
@@ -279,7 +279,7 @@ class CuresTest {
                 trial.agent(engine).restart();
                 // Docker answers only after it has waited 20 s for each container.
                 Await.until(
-                        "Docker to give up", CURE, () -> engine.get("/version").has("Version"));
+                        "Docker to give up", REPAIR, () -> engine.get("/version").has("Version"));
                 assertThat(runningOnOverlay(engine)).isEmpty();
             }
             trial.powerOn(List.of(trial.manager(2)));
@@ -333,13 +333,13 @@ class CuresTest {
     }
 
     private static void awaitChecked(SwarmTrial trial) {
-        trial.agent(trial.manager(1)).process().awaitLine("the services are whole", CURE);
+        trial.agent(trial.manager(1)).process().awaitLine("the services are whole", REPAIR);
     }
 
     private static void assertCured(SwarmTrial trial, String action) {
         AgentProcess agent = trial.agent(trial.manager(1));
         Instant start = Instant.now();
-        agent.process().awaitLine("Swarm: " + action + ":", CURE);
+        agent.process().awaitLine("Swarm: " + action + ":", REPAIR);
         Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());
         trial.took(action, start);
         assertThat(agent.host()

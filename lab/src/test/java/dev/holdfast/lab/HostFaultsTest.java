@@ -13,7 +13,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** Whatever the host or the network does to it, the agent says what is wrong and goes on. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
-class TroubleTest {
+class HostFaultsTest {
     private static final Duration SOON = Duration.ofSeconds(10);
 
     @Test

@@ -12,11 +12,11 @@ import java.time.Duration;
 import java.time.Instant;
 
 /** One of three managers can't take part any more, while the others lead: its agent has it leave the Swarm and join again. */
-enum SickManager implements SwarmTrial.Story {
+enum ManagerFault implements SwarmTrial.Scenario {
     /** As after months without power. */
     EXPIRED("one manager's certificate has expired") {
         @Override
-        void sicken(SwarmTrial trial, Dockerd engine) {
+        void breakNode(SwarmTrial trial, Dockerd engine) {
             NodeCertificate certificate = NodeCertificate.of(engine);
             // Whoever does not know the new authority joins nobody that has it.
             certificate.awaitKnown(engine.host().folder().resolve("state/memory.json"));
@@ -27,7 +27,7 @@ enum SickManager implements SwarmTrial.Story {
     /** As after another lease of DHCP. */
     MOVED("one manager has a new address") {
         @Override
-        void sicken(SwarmTrial trial, Dockerd engine) {
+        void breakNode(SwarmTrial trial, Dockerd engine) {
             trial.move(engine, "10.77.0.98");
         }
 
@@ -39,7 +39,7 @@ enum SickManager implements SwarmTrial.Story {
     /** As after a bad block of an SD card. */
     DAMAGED("one manager's raft log is damaged") {
         @Override
-        void sicken(SwarmTrial trial, Dockerd engine) throws IOException {
+        void breakNode(SwarmTrial trial, Dockerd engine) throws IOException {
             engine.kill();
             Path folder = engine.data().resolve("swarm/raft/wal-v3-encrypted");
             try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.wal")) {
@@ -67,11 +67,11 @@ enum SickManager implements SwarmTrial.Story {
 
     final String text;
 
-    SickManager(String text) {
+    ManagerFault(String text) {
         this.text = text;
     }
 
-    abstract void sicken(SwarmTrial trial, Dockerd engine) throws IOException;
+    abstract void breakNode(SwarmTrial trial, Dockerd engine) throws IOException;
 
     /** What its agent sees then. */
     String state() {
@@ -81,11 +81,11 @@ enum SickManager implements SwarmTrial.Story {
     @Override
     public void tell(SwarmTrial trial) throws Exception {
         Dockerd engine = trial.manager(3);
-        sicken(trial, engine);
+        breakNode(trial, engine);
         engine.restart(trial.lab());
         trial.agent(engine).awaitSwarmState(state(), SwarmTrial.RAFT);
         Instant sick = Instant.now();
-        trial.cluster().awaitWhole(CURED);
+        trial.cluster().awaitAllManagers(CURED);
         trial.took("cured", sick);
         trial.assertForces(0);
         trial.assertKept(engine);

@@ -23,7 +23,7 @@ import java.util.Locale;
  * @param logLines that it wrote
  * @param comesBack how long another agent that starts anew takes until both are connected to each other
  */
-record Toll(
+record AttackCost(
         long adverts,
         Duration longestGap,
         long megabytes,
@@ -39,7 +39,7 @@ record Toll(
     private static final double TICKS_PER_SECOND = 100;
 
     /** Looks at the agent for so long, which must be MASTER. */
-    static Toll of(Lab lab, AgentProcess agent, Duration length) {
+    static AttackCost of(Lab lab, AgentProcess agent, Duration length) {
         int linesBefore = agent.process().lines().size();
         long megabytes = 0;
         long slowest = 0;
@@ -70,7 +70,7 @@ record Toll(
                 Duration next = Duration.between(times.get(i - 1), times.get(i));
                 gap = next.compareTo(gap) > 0 ? next : gap;
             }
-            return new Toll(
+            return new AttackCost(
                     times.size(),
                     gap,
                     megabytes,
@@ -82,17 +82,17 @@ record Toll(
         }
     }
 
-    Toll withReturn(Duration after) {
-        return new Toll(adverts, longestGap, megabytes, processors, slowestAnswer, unanswered, logLines, after);
+    AttackCost withReturn(Duration after) {
+        return new AttackCost(adverts, longestGap, megabytes, processors, slowestAnswer, unanswered, logLines, after);
     }
 
     /** Fails unless the agent did its duty meanwhile. */
-    void isBearable(Duration mostGap) {
-        assertThat(this).satisfies(toll -> {
-            assertThat(toll.longestGap()).isLessThan(mostGap);
-            assertThat(toll.megabytes()).isLessThan(MOST_MEGABYTES);
-            assertThat(toll.unanswered()).isZero();
-            assertThat(toll.logLines()).isLessThan(200);
+    void isAcceptable(Duration mostGap) {
+        assertThat(this).satisfies(cost -> {
+            assertThat(cost.longestGap()).isLessThan(mostGap);
+            assertThat(cost.megabytes()).isLessThan(MOST_MEGABYTES);
+            assertThat(cost.unanswered()).isZero();
+            assertThat(cost.logLines()).isLessThan(200);
         });
     }
 

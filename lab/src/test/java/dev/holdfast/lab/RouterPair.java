@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Two hosts that want the same addresses, an IPv4 and an IPv6 one: {@code first} with the higher priority, so that it is
  * MASTER of both whenever all is well, and {@code second}. Adverts of version 3 each 100 ms.
  */
-final class Rivals {
+final class RouterPair {
     static final String VIP_4 = "10.77.0.100";
     static final String VIP_6 = "fd00:77::100";
     static final List<String> VIPS = List.of(VIP_4, VIP_6);
@@ -97,7 +97,7 @@ final class Rivals {
     private final Rival second;
     private final Map<String, VipWatch> watches = new LinkedHashMap<>();
 
-    private Rivals(Lab lab, Rival first, Rival second) {
+    private RouterPair(Lab lab, Rival first, Rival second) {
         this.lab = lab;
         this.first = first;
         this.second = second;
@@ -105,18 +105,18 @@ final class Rivals {
     }
 
     /** Starts both as usual and waits until the first holds both addresses. */
-    static Rivals start(Lab lab, Program first, Program second) {
+    static RouterPair start(Lab lab, Program first, Program second) {
         Host a = lab.host("a");
         return start(lab, a, first, Surroundings.USUAL, second);
     }
 
     /** The same with a first one in other surroundings. */
-    static Rivals start(Lab lab, Host a, Program first, Surroundings surroundings, Program second) {
+    static RouterPair start(Lab lab, Host a, Program first, Surroundings surroundings, Program second) {
         Host b = lab.host("b");
-        Rivals rivals =
-                new Rivals(lab, new Rival(a, first, HIGH, surroundings), new Rival(b, second, LOW, Surroundings.USUAL));
-        rivals.awaitPeace();
-        return rivals;
+        RouterPair routers =
+                new RouterPair(lab, new Rival(a, first, HIGH, surroundings), new Rival(b, second, LOW, Surroundings.USUAL));
+        routers.awaitStable();
+        return routers;
     }
 
     Rival first() {
@@ -210,12 +210,12 @@ final class Rivals {
         return Objects.requireNonNull(watches.get(vip)).holdings();
     }
 
-    private static Set<Host> hosts(Set<Rival> rivals) {
-        return rivals.stream().map(Rival::host).collect(Collectors.toUnmodifiableSet());
+    private static Set<Host> hosts(Set<Rival> routers) {
+        return routers.stream().map(Rival::host).collect(Collectors.toUnmodifiableSet());
     }
 
     /** Waits until all is as it should be when nothing is wrong: one owner, the right one, and both say so. */
-    void awaitPeace() {
+    void awaitStable() {
         awaitHolders(Set.of(first));
         for (String instance : INSTANCES) {
             awaitState(first, instance, "MASTER");
@@ -233,19 +233,19 @@ final class Rivals {
      * All is well again, and it lasts: the owner speaks, the other hears it, nothing moves for longer than an address that
      * nobody renews would live, and no two ever held an address together for longer than they needed to hear each other.
      */
-    void assertPeaceSince(Instant mended) {
+    void assertStableSince(Instant restored) {
         // A machine that does not let an owner speak for as long as Master_Down_Interval rightly moves its addresses.
-        Await.until("nothing to move any more", PEACE, this::staysInPeace);
+        Await.until("nothing to move any more", PEACE, this::staysStable);
         for (VipWatch watch : watches.values()) {
-            assertThat(watch.longestOverlapSince(mended))
+            assertThat(watch.longestOverlapSince(restored))
                     .as("two holders after mending: %s", watch.holdings())
-                    .isLessThan(longestOverlap(mended));
+                    .isLessThan(longestOverlap(restored));
         }
     }
 
     /** Whether the first keeps the addresses while so many adverts of it are said and heard that any of them could expire. */
-    private boolean staysInPeace() {
-        awaitPeace();
+    private boolean staysStable() {
+        awaitStable();
         Map<String, Double> sent = new HashMap<>();
         Map<String, Double> heard = new HashMap<>();
         INSTANCES.forEach(instance -> {
@@ -329,13 +329,13 @@ final class Rivals {
 
     // ---- What they say
 
-    /** How much a rival has printed so far, for {@link #awaitSaid}. */
+    /** How much a rival has printed so far, for {@link #awaitLogged}. */
     static int printed(Rival rival) {
         return rival.process().lines().size();
     }
 
     /** Waits until a rival has said that since then. */
-    static void awaitSaid(Rival rival, int since, String regex) {
+    static void awaitLogged(Rival rival, int since, String regex) {
         Pattern pattern = Pattern.compile(regex);
         Await.until(
                 "%s to say \"%s\"".formatted(rival.host(), regex),

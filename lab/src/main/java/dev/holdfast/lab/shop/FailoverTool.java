@@ -1,7 +1,7 @@
 package dev.holdfast.lab.shop;
 
 /** What keeps the shop's virtual address. */
-public enum Keeper {
+public enum FailoverTool {
     /** As {@code init} and {@code join} set it up. */
     HOLDFAST,
     /** keepalived alone, which never heals. */

@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.List;
 
 /** Networks that are neither whole nor cut, around the host of the leader and MASTER, {@code m1}. */
-enum SickNetwork implements SwarmTrial.Story {
+enum NetworkFault implements SwarmTrial.Scenario {
     /** What it says is lost; it hears the others, and so goes on being MASTER, as another one does as well. */
     MUTE("leader's host is not heard") {
         @Override
@@ -15,7 +15,7 @@ enum SickNetwork implements SwarmTrial.Story {
             Dockerd leader = trial.manager(1);
             List<Dockerd> others = trial.managersBut(List.of(leader));
             Instant since = Instant.now();
-            trial.cluster().network().mute(leader.host());
+            trial.cluster().network().dropOutgoing(leader.host());
             boolean quorumLeft = others.size() > trial.managers().size() / 2;
             if (quorumLeft) {
                 SwarmCluster.awaitLeader(others, SwarmTrial.RAFT);
@@ -24,9 +24,9 @@ enum SickNetwork implements SwarmTrial.Story {
                 QuorumLoss.awaitHealed(trial, others.getFirst(), since);
             }
             trial.agent(leader).awaitRefusal("manager-hidden", SwarmTrial.RAFT);
-            trial.giveForcesTheirTime();
+            trial.waitOutHold();
             trial.assertForces(quorumLeft ? 0 : 1);
-            mended(trial);
+            restored(trial);
             trial.assertForces(quorumLeft ? 0 : 1);
         }
     },
@@ -37,15 +37,15 @@ enum SickNetwork implements SwarmTrial.Story {
             Dockerd leader = trial.manager(1);
             List<Dockerd> others = trial.managersBut(List.of(leader));
             Instant since = Instant.now();
-            trial.cluster().network().deafen(leader.host());
+            trial.cluster().network().dropIncoming(leader.host());
             if (others.size() > trial.managers().size() / 2) {
                 SwarmCluster.awaitLeader(others, SwarmTrial.RAFT);
                 trial.took("leader", since);
             }
             trial.agent(leader).awaitRefusal("witness-silent", SwarmTrial.RAFT);
-            trial.giveForcesTheirTime();
+            trial.waitOutHold();
             trial.assertForces(0);
-            mended(trial);
+            restored(trial);
             trial.assertForces(0);
         }
     },
@@ -62,10 +62,10 @@ enum SickNetwork implements SwarmTrial.Story {
                 host.exec("ip", "route", "add", other.host().address(), "dev", "overlap");
             }
             trial.agent(leader).awaitRefusal("manager-hidden", SwarmTrial.RAFT);
-            trial.giveForcesTheirTime();
+            trial.waitOutHold();
             trial.assertForces(0);
             host.exec("ip", "link", "delete", "overlap");
-            mended(trial);
+            restored(trial);
             trial.assertForces(0);
         }
     },
@@ -87,10 +87,10 @@ enum SickNetwork implements SwarmTrial.Story {
                                     .replace("/24", "/32")));
             setPrefix(host, 24, 32, gateway);
             trial.agent(leader).awaitRefusal("manager-hidden", SwarmTrial.RAFT);
-            trial.giveForcesTheirTime();
+            trial.waitOutHold();
             trial.assertForces(0);
             setPrefix(host, 32, 24, gateway);
-            mended(trial);
+            restored(trial);
             trial.assertForces(0);
         }
 
@@ -131,16 +131,16 @@ enum SickNetwork implements SwarmTrial.Story {
                     "net.ipv4.conf.eth0.proxy_arp_pvlan=1",
                     "net.ipv4.neigh.eth0.proxy_delay=0");
             trial.agent(leader).awaitRefusal("manager-hidden", SwarmTrial.RAFT);
-            trial.giveForcesTheirTime();
+            trial.waitOutHold();
             trial.assertForces(0);
             gateway.exec("sysctl", "-qw", "net.ipv4.conf.eth0.proxy_arp_pvlan=0");
             others.forEach(other -> other.exec("nft", "delete table arp late"));
             host.exec("ip", "neigh", "flush", "nud", "permanent", "dev", host.interfaceName());
-            mended(trial);
+            restored(trial);
             trial.assertForces(0);
         }
     },
-    /** The cable of the leader's host is cut for 5 s and mended for 5 s, for three minutes. */
+    /** The cable of the leader's host is cut for 5 s and restored for 5 s, for three minutes. */
     FLAPPING("leader's host comes and goes each 5 s for 3 min") {
         private static final Duration LASTS = Duration.ofMinutes(3);
         private static final Duration EACH = Duration.ofSeconds(5);
@@ -152,10 +152,10 @@ enum SickNetwork implements SwarmTrial.Story {
             while (Instant.now().isBefore(end)) {
                 cable.cut();
                 SwarmTrial.pass(EACH);
-                cable.mend();
+                cable.restore();
                 SwarmTrial.pass(EACH);
             }
-            mended(trial);
+            restored(trial);
             // Of two managers the one that stays may take the other for dead, once; three never lose their quorum.
             long most = trial.managers().size() > 2 ? 0 : 1;
             assertThat(trial.cluster().forceCalls())
@@ -166,17 +166,17 @@ enum SickNetwork implements SwarmTrial.Story {
 
     final String text;
 
-    SickNetwork(String text) {
+    NetworkFault(String text) {
         this.text = text;
     }
 
-    private static void mended(SwarmTrial trial) {
-        Instant mended = Instant.now();
-        trial.cluster().network().mend();
-        trial.assertWholeAgain(mended);
-        trial.giveForcesTheirTime();
+    private static void restored(SwarmTrial trial) {
+        Instant restored = Instant.now();
+        trial.cluster().network().restore();
+        trial.assertRecovered(restored);
+        trial.waitOutHold();
         // One that was left out stood for election meanwhile, again and again: it may still cost the others their
         // leader.
-        trial.cluster().awaitWhole(SwarmTrial.RAFT);
+        trial.cluster().awaitAllManagers(SwarmTrial.RAFT);
     }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** A device on the LAN that lacks the secret has no say among hosts that init and join have set up. */
 @EndToEnd
-class StrangerTest {
+class UnauthenticatedDeviceTest {
 
     /** The name of the {@link LyingAgent}, and what the stranger tries to get into a status. */
     private static final String WORD = "liar";
@@ -36,7 +36,7 @@ class StrangerTest {
 
         AtomicInteger asked = attack(lab, agents);
 
-        agents.forEach(StrangerTest::assertNoWord);
+        agents.forEach(UnauthenticatedDeviceTest::assertNoWord);
         assertThat(asked).as("requests to its HTTP port").hasValue(0);
         assertThat(lab.holders(Router.VIP)).containsExactly(a);
         assertThat(watch.holdings()).hasSize(1);
