@@ -65,6 +65,8 @@
     <holdfast.tests.options>-XX:+UseSerialGC -Xmn128m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</holdfast.tests.options>
     <!-- The agent's own compiler. The optimizing one costs more than it saves, except in modules with long simulations. -->
     <holdfast.tests.compiler>-XX:TieredStopAtLevel=1</holdfast.tests.compiler>
+    <!-- Classes that were not analysed get their own folder, or a later verify would find nothing to compile. -->
+    <holdfast.classes>quick-classes</holdfast.classes>
     <!-- JaCoCo puts its agent here. -->
     <argLine/>
     <!-- Replaying a corpus needs no instrumentation; ./dev soak switches it on. -->
@@ -277,6 +279,7 @@
   </dependencies>
 
   <build>
+    <outputDirectory>${project.build.directory}/${holdfast.classes}</outputDirectory>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -293,40 +296,7 @@
           <configuration>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
-            <compilerArgs>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-Xlint:all,-processing,-serial,-restricted,-classfile</arg>
-              <arg>-Werror</arg>
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:ReturnValueIgnored:ERROR</arg>
-            </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
-          <executions>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <compilerArgs combine.self="override">
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-Xlint:all,-processing,-serial,-restricted,-classfile</arg>
-                  <arg>-Werror</arg>
-                  <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
@@ -474,6 +444,60 @@
   </build>
 
   <profiles>
+    <!-- Error Prone and NullAway, unless -Dquick is given. -->
+    <profile>
+      <id>analysis</id>
+      <activation>
+        <property>
+          <name>!quick</name>
+        </property>
+      </activation>
+      <properties>
+        <holdfast.classes>classes</holdfast.classes>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xlint:all,-processing,-serial,-restricted,-classfile</arg>
+                <arg>-Werror</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:ReturnValueIgnored:ERROR</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.self="override">
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-Xlint:all,-processing,-serial,-restricted,-classfile</arg>
+                    <arg>-Werror</arg>
+                    <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Adds the tests that need root and real peers, which ./dev test installs. Coverage would distort their timing. -->
     <profile>
       <id>e2e</id>

@@ -224,8 +224,7 @@ soak_shop() {
   setup lab
   unpack_shop
   say "dev: building Holdfast"
-  build
-  maven -q -Dmaven.test.skip package -pl lab -am
+  build lab
   lab_main dev.holdfast.lab.shop.ShopSoak "$@"
 }
 
@@ -262,8 +261,7 @@ soak_ingress() {
   [ "$(uname -m)" = x86_64 ] || die "soak ingress emulates an x86-64 machine, for what is built here: this one is $(uname -m)"
   tools qemu-system-x86_64:qemu-system-x86 mke2fs:e2fsprogs
   say "dev: building Holdfast"
-  build
-  maven -q -Dmaven.test.skip package -pl lab -am
+  build lab
   [ -e "$machine/disk" ] || make_machine "$machine" || die "the emulated machine cannot be made; see above"
   say "dev: three engines start in an emulated machine; its log is ${log#"$root"/}"
   # What it writes to its disk is forgotten at its end. The clone is there, to be read.

@@ -43,6 +43,8 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
+          # The packages bring this Java along, and no distribution updates it.
+          check-latest: true
       - uses: actions/configure-pages@v5
         id: pages
       - name: Build

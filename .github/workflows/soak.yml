@@ -15,7 +15,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [fuzz, simulation, faults, keepalived, attack, shop]
+        # swarm has the whole matrix, with the trials of data, of public stacks and of a cut-off worker.
+        part: [fuzz, simulation, faults, keepalived, attack, shop, week, swarm]
     steps:
       - uses: actions/checkout@v5
         with:
@@ -36,3 +37,18 @@ jobs:
           path: |
             target/soak
             lab/target/lab-dumps
+
+  outdated:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+          check-latest: true
+      - run: ./dev outdated | tee -a "$GITHUB_STEP_SUMMARY"
+        shell: bash

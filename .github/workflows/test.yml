@@ -68,3 +68,13 @@ jobs:
         with:
           persist-credentials: false
       - run: sudo ./dev docs
+
+  lint:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: ./dev lint
+      - uses: docker://rhysd/actionlint:1.7.7
