@@ -86,12 +86,6 @@ public final class KeepalivedImporter {
         return validateWithScripts(convert(file, defaultConfigId()));
     }
 
-    /** Like {@link #importFile}, for a text that does not come from a file. It can't include files. */
-    public static ImportResult importText(String name, String text) throws ConfigException {
-        return validate(ConversionResult.of(
-                name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
-    }
-
     /** Converts a file and its includes for this host. Like keepalived, ignores scripts that the host can't run. */
     static ConversionResult convert(Path file, String configId) throws ConfigException {
         return convert(file, configId, ScriptPermissionCheck::whyCannotRun);
@@ -124,7 +118,7 @@ public final class KeepalivedImporter {
         return HoconLoader.kernelHostName().replaceFirst("\\..*", "");
     }
 
-    private static ImportResult validate(ConversionResult conversion) throws ConfigException {
+    static ImportResult validate(ConversionResult conversion) throws ConfigException {
         return new ImportResult(conversion.hocon(), loadForAnyHost(conversion).warnings());
     }
 

@@ -47,7 +47,7 @@ class ImporterAddressesTest {
             10.0.0.70 dev eth1 no_track               | { address = "10.0.0.70", device = eth1, track = false }
             """)
     void convertsAddressOptions(String line, String expected) throws ConfigException {
-        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", """
+        KeepalivedImporter.ImportResult imported = TextImport.of("k.conf", """
                 vrrp_instance VI_1 {
                   virtual_router_id 51
                   virtual_ipaddress {

@@ -54,7 +54,7 @@ class ImporterFuzzTest {
         String text = ConfigFileReader.decode(bytes);
         KeepalivedImporter.ImportResult imported;
         try {
-            imported = KeepalivedImporter.importText("k.conf", text);
+            imported = TextImport.of("k.conf", text);
         } catch (ConfigException e) {
             assertFaultsNameFile(e, "k.conf");
             return;

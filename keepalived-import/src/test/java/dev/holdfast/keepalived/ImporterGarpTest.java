@@ -19,8 +19,7 @@ class ImporterGarpTest {
     }
 
     private static InstanceSpec importInstance(String globals, String instance) throws ConfigException {
-        KeepalivedImporter.ImportResult imported =
-                KeepalivedImporter.importText("keepalived.conf", """
+        KeepalivedImporter.ImportResult imported = TextImport.of("keepalived.conf", """
                 global_defs {
                 %s
                 }

@@ -50,7 +50,7 @@ class ImporterGroupsTest {
             """;
 
     private static LoadedConfig load(String extraBlocks) throws ConfigException {
-        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", INSTANCES + extraBlocks);
+        KeepalivedImporter.ImportResult imported = TextImport.of("k.conf", INSTANCES + extraBlocks);
         LoadedConfig loaded = new HoconLoader(Map.of(), () -> "host").load("imported", imported.hocon());
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }
@@ -312,7 +312,7 @@ class ImporterGroupsTest {
 
     @Test
     void ignoresWeightOfInstancesOwnInterface() throws ConfigException {
-        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", """
+        KeepalivedImporter.ImportResult imported = TextImport.of("k.conf", """
                 vrrp_instance VI_3 {
                   interface eth0
                   virtual_router_id 53

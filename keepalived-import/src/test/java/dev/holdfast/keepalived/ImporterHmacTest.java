@@ -32,8 +32,7 @@ class ImporterHmacTest {
     @Test
     void convertsAuthHmacBlockAndDropsPassword() throws Exception {
         Path key = writeFile("key", "hex:" + "07".repeat(64), "rw-------");
-        KeepalivedImporter.ImportResult imported =
-                KeepalivedImporter.importText("k.conf", """
+        KeepalivedImporter.ImportResult imported = TextImport.of("k.conf", """
                 vrrp_instance VI_1 {
                     interface eth0
                     virtual_router_id 51

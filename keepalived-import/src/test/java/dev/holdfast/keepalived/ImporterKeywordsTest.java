@@ -72,7 +72,7 @@ class ImporterKeywordsTest {
     /** Returns the warnings even if the import fails, because the dummy value is invalid for many keywords. */
     private static List<ConfigWarning> warnings(String text) {
         try {
-            return KeepalivedImporter.importText("k.conf", text).warnings();
+            return TextImport.of("k.conf", text).warnings();
         } catch (ConfigException e) {
             return e.warnings();
         }

@@ -44,7 +44,7 @@ class ImporterLeniencyTest {
             """;
 
     private static LoadedConfig load(String text) throws ConfigException {
-        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", text);
+        KeepalivedImporter.ImportResult imported = TextImport.of("k.conf", text);
         LoadedConfig loaded = new HoconLoader(Map.of(), () -> "host").load("imported", imported.hocon());
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }

@@ -72,7 +72,7 @@ class ImporterLimitsTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("keepalivedConfs")
     void finishesLargeKeepalivedConfInTime(String name, String text) {
-        loadWithinLimit(() -> KeepalivedImporter.importText("k.conf", text))
+        loadWithinLimit(() -> TextImport.of("k.conf", text))
                 .ifPresent(error -> assertThat(error.faults()).isNotEmpty());
     }
 

@@ -38,8 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ImporterProtocolTest {
     /** Imports a file with the given lines in {@code global_defs} and in an otherwise minimal instance. */
     private static LoadedConfig load(String globals, String lines) throws ConfigException {
-        KeepalivedImporter.ImportResult imported =
-                KeepalivedImporter.importText("k.conf", """
+        KeepalivedImporter.ImportResult imported = TextImport.of("k.conf", """
                 global_defs {
                 %s
                 }

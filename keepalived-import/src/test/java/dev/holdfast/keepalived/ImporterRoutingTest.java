@@ -76,7 +76,7 @@ class ImporterRoutingTest {
     @ParameterizedTest
     @MethodSource("equivalentSettings")
     void convertsRoutesRulesAndInterfaceOptions(String lines, String expected) throws ConfigException {
-        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", keepalived(lines));
+        KeepalivedImporter.ImportResult imported = TextImport.of("k.conf", keepalived(lines));
         assertThat(imported.warnings()).isEmpty();
         assertThat(load(imported.hocon())).isEqualTo(load(hocon(expected)));
     }
@@ -99,7 +99,7 @@ class ImporterRoutingTest {
     @MethodSource("unsupportedOptions")
     void warnsAboutUnsupportedOptionWithItsLine(String lines, String explanation, int keptCount)
             throws ConfigException {
-        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", keepalived(lines));
+        KeepalivedImporter.ImportResult imported = TextImport.of("k.conf", keepalived(lines));
         assertThat(imported.warnings())
                 .hasSize(1)
                 .first()

@@ -534,8 +534,7 @@ class ImporterSyntaxTest {
 
     @Test
     void warnsAboutIncludeInTextWithoutFile() throws Exception {
-        assertThat(KeepalivedImporter.importText("-", "include *\n" + INSTANCE.formatted(""))
-                        .warnings())
+        assertThat(TextImport.of("-", "include *\n" + INSTANCE.formatted("")).warnings())
                 .singleElement()
                 .satisfies(warning -> assertThat(warning.key()).hasValue("include"));
     }

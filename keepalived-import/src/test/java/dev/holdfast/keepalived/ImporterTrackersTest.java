@@ -29,7 +29,7 @@ class ImporterTrackersTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "host");
 
     private static KeepalivedImporter.ImportResult importText(String text) throws ConfigException {
-        return KeepalivedImporter.importText("k.conf", text);
+        return TextImport.of("k.conf", text);
     }
 
     private static VrrpConfig load(KeepalivedImporter.ImportResult imported) throws ConfigException {

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ImporterVirtualMacTest {
 
     private static KeepalivedImporter.ImportResult importText(String global, String lines) throws ConfigException {
-        return KeepalivedImporter.importText("k.conf", """
+        return TextImport.of("k.conf", """
                 global_defs {
                   %s
                 }

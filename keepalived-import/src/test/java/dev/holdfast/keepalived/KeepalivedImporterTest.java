@@ -78,7 +78,7 @@ class KeepalivedImporterTest {
     @MethodSource("fixtures")
     void convertsSampleToGoldenFile(Path file) throws ConfigException, IOException {
         KeepalivedImporter.ImportResult imported =
-                KeepalivedImporter.importText(file.getFileName().toString(), Files.readString(file));
+                TextImport.of(file.getFileName().toString(), Files.readString(file));
 
         StringBuilder result = new StringBuilder(imported.hocon()).append("\n# Warnings of the import:\n");
         imported.warnings()
@@ -199,7 +199,7 @@ class KeepalivedImporterTest {
     }
 
     private static LoadedConfig load(String keepalivedConf) throws ConfigException {
-        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", keepalivedConf);
+        KeepalivedImporter.ImportResult imported = TextImport.of("k.conf", keepalivedConf);
         LoadedConfig loaded = LOADER.load("imported", imported.hocon());
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }
@@ -209,8 +209,7 @@ class KeepalivedImporterTest {
     }
 
     private static List<ConfigFault> faults(String keepalivedConf) {
-        ConfigException e = catchThrowableOfType(
-                ConfigException.class, () -> KeepalivedImporter.importText("k.conf", keepalivedConf));
+        ConfigException e = catchThrowableOfType(ConfigException.class, () -> TextImport.of("k.conf", keepalivedConf));
         assertThat(e).as("faults of %s", keepalivedConf).isNotNull();
         return e.faults();
     }
@@ -397,7 +396,7 @@ class KeepalivedImporterTest {
     @MethodSource("invalidNumbers")
     void interpretsInvalidNumberLikeKeepalived(String lines, String hocon, String warning) throws ConfigException {
         KeepalivedImporter.ImportResult imported =
-                KeepalivedImporter.importText("k.conf", "vrrp_script s {\nscript /s\n}\n" + INSTANCE.formatted(lines));
+                TextImport.of("k.conf", "vrrp_script s {\nscript /s\n}\n" + INSTANCE.formatted(lines));
 
         assertThat(imported.hocon()).contains(hocon);
         assertThat(imported.warnings().stream()
@@ -654,7 +653,7 @@ class KeepalivedImporterTest {
                     String text =
                             INSTANCE.formatted("authentication {\nauth_type " + type + "\n" + line + "\n}" + extraLine);
                     try {
-                        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importText("k.conf", text);
+                        KeepalivedImporter.ImportResult imported = TextImport.of("k.conf", text);
                         imported.warnings().stream().map(ConfigWarning::message).forEach(messages::add);
                         messages.add(imported.toString());
                         messages.add(LOADER.load("f", imported.hocon()).toString());

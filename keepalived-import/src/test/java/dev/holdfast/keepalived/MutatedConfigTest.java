@@ -103,7 +103,7 @@ class MutatedConfigTest {
             String text = mutate(originals.get(random.nextInt(originals.size())), random);
             KeepalivedImporter.ImportResult imported;
             try {
-                imported = KeepalivedImporter.importText("k.conf", text);
+                imported = TextImport.of("k.conf", text);
             } catch (ConfigException e) {
                 assertThat(e.faults()).isNotEmpty();
                 assertThat(e.faults()).allSatisfy(fault -> {
@@ -150,7 +150,7 @@ class MutatedConfigTest {
             String text = ConfigFileReader.decode(bytes);
             assertLoadsOrIsRejected(text);
             try {
-                assertLoads(KeepalivedImporter.importText("k.conf", text).hocon(), text);
+                assertLoads(TextImport.of("k.conf", text).hocon(), text);
             } catch (ConfigException e) {
                 assertThat(e.faults()).isNotEmpty();
             }

@@ -73,17 +73,9 @@ public final class VrrpEngine implements AutoCloseable {
      * new one starts. Another name does not.
      *
      * @param spec all instances and sync groups of this host
+     * @param tracked names of the instances that have trackers. A new one, unless it is the owner, does not preempt until {@link #track} allows it
      * @return completes when it is done; fails with {@link IllegalArgumentException}, and nothing changed, for a bad
      *     spec
-     */
-    public CompletableFuture<Void> apply(EngineSpec spec) {
-        return apply(spec, Set.of());
-    }
-
-    /**
-     * As {@link #apply(EngineSpec)}.
-     *
-     * @param tracked names of the instances that have trackers. A new one, unless it is the owner, does not preempt until {@link #track} allows it
      */
     public CompletableFuture<Void> apply(EngineSpec spec, Set<String> tracked) {
         return run(() -> manager.apply(spec, tracked));

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -58,10 +57,12 @@ class AddressOptionsTest extends TwoEngines {
                 .with(options(Optional.of("eth1:vip"), 253, Optional.of(IpAddress.parse("10.78.0.255")), false));
         VipAddress plain =
                 VipAddress.parse("10.79.0.100/24").with(options(Optional.empty(), 0, Optional.empty(), true));
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
-                        .addresses("10.77.0.100/24")
-                        .and(vip, plain)
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .addresses("10.77.0.100/24")
+                                .and(vip, plain)
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         String expected = "inet 10.78.0.100/24 brd 10.78.0.255 scope link dynamic noprefixroute eth1:vip";
@@ -80,9 +81,11 @@ class AddressOptionsTest extends TwoEngines {
     @Test
     void anIpv6HostAddressIsHeldDeprecated() {
         net.enableIpv6(11);
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
-                        .excluded("fd00:78::100", "fd00:78::101/64")
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .excluded("fd00:78::100", "fd00:78::101/64")
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         String shown = net.on(11, "ip -o -6 addr show dev eth0");
@@ -92,10 +95,12 @@ class AddressOptionsTest extends TwoEngines {
 
     @Test
     void itIsPutBackAndAnnouncedOnItsOwnDevice() {
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
-                        .vipLifetime(Duration.ZERO)
-                        .and(onEth1())
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .vipLifetime(Duration.ZERO)
+                                .and(onEth1())
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         await().until(() -> has(11));
@@ -110,14 +115,13 @@ class AddressOptionsTest extends TwoEngines {
 
     @Test
     void aReloadMovesAnAddressToAnotherDevice() {
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).addresses(VIP + "/24").build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).addresses(VIP + "/24").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         // On a machine that does not let it be renewed in time it may be gone for a moment, and MASTER entered anew.
         await().until(() -> net.hasAddress(11, VIP));
         Map<VrrpState, Long> before = status(one).transitions();
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH).addresses().and(onEth1()).build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).addresses().and(onEth1()).build()))
                 .join();
         assertThat(first.troubles).isEmpty();
         assertThat(status(one).transitions()).isEqualTo(before);
@@ -127,11 +131,9 @@ class AddressOptionsTest extends TwoEngines {
 
     @Test
     void aDeviceThatIsDownOrMissingIsAFault() {
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH).priority(200).and(onEth1()).build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).priority(200).and(onEth1()).build()))
                 .join();
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).and(onEth1()).build())))
-                .join();
+        Engines.apply(two, List.of(spec().v3(TENTH).and(onEth1()).build())).join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "ip link set eth1 down");
         awaitState(one, VrrpState.FAULT);
@@ -150,10 +152,9 @@ class AddressOptionsTest extends TwoEngines {
 
     @Test
     void whoLosesAnAddresssDeviceResignsOnItsOwnInterface() {
-        one.apply(EngineSpec.of(List.of(spec().priority(200).and(onEth1()).build())))
-                .join();
+        Engines.apply(one, List.of(spec().priority(200).and(onEth1()).build())).join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(List.of(spec().and(onEth1()).build()))).join();
+        Engines.apply(two, List.of(spec().and(onEth1()).build())).join();
         await().until(() -> status(two).advertsReceived() > 0);
         net.on(11, "ip link set eth1 down");
         awaitState(two, VrrpState.MASTER);
@@ -163,8 +164,7 @@ class AddressOptionsTest extends TwoEngines {
     @Test
     void aDeviceThatIsNotTrackedIsToldOfAndWaitedFor() {
         net.on(11, "ip link del eth1");
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).and(untracked()).build())))
-                .join();
+        Engines.apply(one, List.of(spec().v3(TENTH).and(untracked()).build())).join();
         awaitState(one, VrrpState.MASTER);
         assertThat(first.troubles)
                 .singleElement()
@@ -178,8 +178,7 @@ class AddressOptionsTest extends TwoEngines {
 
     @Test
     void anotherHolderOnTheDeviceIsAConflict() {
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).and(onEth1()).build())))
-                .join();
+        Engines.apply(one, List.of(spec().v3(TENTH).and(onEth1()).build())).join();
         awaitState(one, VrrpState.MASTER);
         net.on(13, "ip addr add " + VIP + "/24 dev eth1");
         await().untilAsserted(() -> assertThat(status(one).conflicts()).hasSize(1));

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -36,9 +35,11 @@ class AnnouncementsOnHostsTest extends TwoEngines {
     @Test
     void aTakeOverIsAnnouncedInBothFormsAndAsOftenAsConfigured() {
         try (Tap tap = new Tap(net, 13, IpFamily.IPV4, List.of(VIP))) {
-            one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
-                            .announcements(once(3, Duration.ZERO, Duration.ZERO))
-                            .build())))
+            Engines.apply(
+                            one,
+                            List.of(spec().v3(TENTH)
+                                    .announcements(once(3, Duration.ZERO, Duration.ZERO))
+                                    .build()))
                     .join();
             awaitState(one, VrrpState.MASTER);
             await().until(() -> tap.heard.size() == 6);
@@ -50,10 +51,12 @@ class AnnouncementsOnHostsTest extends TwoEngines {
 
     @Test
     void neighboursThatWereToldSomethingElseByAHostThatIsGoneAreMendedByTheRefresh() {
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
-                        .excluded("fd00:77::200/64")
-                        .announcements(once(1, Duration.ofSeconds(2), Duration.ZERO))
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .excluded("fd00:77::200/64")
+                                .announcements(once(1, Duration.ofSeconds(2), Duration.ZERO))
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         // What another MASTER announced on its side of a cut, which gave way at the first advert it heard after that.
@@ -73,14 +76,16 @@ class AnnouncementsOnHostsTest extends TwoEngines {
                 .mapToObj(i -> "10.77.0." + (100 + i))
                 .toList();
         try (Tap tap = new Tap(net, 13, IpFamily.IPV4, vips)) {
-            one.apply(EngineSpec.of(IntStream.range(0, instances)
-                            .mapToObj(i -> spec().name("VI_" + i)
-                                    .vrid(i + 1)
-                                    .v3(Duration.ofSeconds(1))
-                                    .addresses(vips.get(i) + "/24")
-                                    .announcements(once(repeat, Duration.ZERO, Duration.ZERO))
-                                    .build())
-                            .toList()))
+            Engines.apply(
+                            one,
+                            IntStream.range(0, instances)
+                                    .mapToObj(i -> spec().name("VI_" + i)
+                                            .vrid(i + 1)
+                                            .v3(Duration.ofSeconds(1))
+                                            .addresses(vips.get(i) + "/24")
+                                            .announcements(once(repeat, Duration.ZERO, Duration.ZERO))
+                                            .build())
+                                    .toList())
                     .join();
             awaitState(one, VrrpState.MASTER);
             int frames = 2 * repeat * instances;
@@ -112,10 +117,14 @@ class AnnouncementsOnHostsTest extends TwoEngines {
         List<String> vips = List.of("fd00:77::101", "fd00:77::102", "fd00:77::103");
         try (Tap tap = new Tap(net, 13, IpFamily.IPV6, vips)) {
             long start = System.nanoTime();
-            one.apply(EngineSpec.of(List.of(spec().ipv6(TENTH)
-                            .addresses(vips.stream().map(vip -> vip + "/64").toArray(String[]::new))
-                            .announcements(once(1, Duration.ZERO, Duration.ofMillis(300)))
-                            .build())))
+            Engines.apply(
+                            one,
+                            List.of(spec().ipv6(TENTH)
+                                    .addresses(vips.stream()
+                                            .map(vip -> vip + "/64")
+                                            .toArray(String[]::new))
+                                    .announcements(once(1, Duration.ZERO, Duration.ofMillis(300)))
+                                    .build()))
                     .join();
             await().until(() -> tap.heard.size() == 3);
             assertThat(tap.heard)
@@ -139,13 +148,16 @@ class AnnouncementsOnHostsTest extends TwoEngines {
         // Eighty frames, of which ten a second may go.
         one.limitAnnouncements(10).join();
         try (Tap tap = new Tap(net, 13, IpFamily.IPV4, vips)) {
-            one.apply(EngineSpec.of(
-                            List.of(spec().v3(TENTH).addresses(addresses).build())))
+            Engines.apply(one, List.of(spec().v3(TENTH).addresses(addresses).build()))
                     .join();
             awaitState(one, VrrpState.MASTER);
             await().until(() -> !tap.heard.isEmpty());
-            two.apply(EngineSpec.of(List.of(
-                            spec().priority(200).v3(TENTH).addresses(addresses).build())))
+            Engines.apply(
+                            two,
+                            List.of(spec().priority(200)
+                                    .v3(TENTH)
+                                    .addresses(addresses)
+                                    .build()))
                     .join();
             awaitState(two, VrrpState.MASTER);
             awaitState(one, VrrpState.BACKUP);

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Advertisement;
@@ -33,13 +32,15 @@ class BeatsTest extends TwoEngines {
 
     @Test
     void theyAdvertiseInTwoGroupsHalfAnIntervalApart() throws Exception {
-        one.apply(EngineSpec.of(IntStream.rangeClosed(1, INSTANCES)
-                        .mapToObj(i -> spec().name("VI_" + i)
-                                .vrid(i)
-                                .v3(TENTH)
-                                .addresses("10.77.1." + i + "/24")
-                                .build())
-                        .toList()))
+        Engines.apply(
+                        one,
+                        IntStream.rangeClosed(1, INSTANCES)
+                                .mapToObj(i -> spec().name("VI_" + i)
+                                        .vrid(i)
+                                        .v3(TENTH)
+                                        .addresses("10.77.1." + i + "/24")
+                                        .build())
+                                .toList())
                 .join();
         awaitState(one, VrrpState.MASTER);
 

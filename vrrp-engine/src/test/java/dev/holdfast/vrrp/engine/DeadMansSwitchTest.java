@@ -4,7 +4,6 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.VrrpVersion;
@@ -81,7 +80,7 @@ class DeadMansSwitchTest {
     @Test
     void aLivingMasterKeepsTheAddressForMoreThanItsLifetime() {
         try (VrrpEngine engine = net.engine(11, told)) {
-            engine.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
+            Engines.apply(engine, List.of(spec().v3(TENTH).build())).join();
             awaitMaster(engine);
             assertThat(shown()).contains("valid_lft 1sec preferred_lft 1sec").doesNotContain("deprecated");
             await().during(Duration.ofMillis(2_500))
@@ -95,9 +94,9 @@ class DeadMansSwitchTest {
     @Test
     void aRenewalNeverBringsBackWhatWasReleased() {
         try (VrrpEngine engine = net.engine(11, told)) {
-            engine.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
+            Engines.apply(engine, List.of(spec().v3(TENTH).build())).join();
             awaitMaster(engine);
-            engine.apply(EngineSpec.of(List.of())).join();
+            Engines.apply(engine, List.of()).join();
             await().during(Duration.ofMillis(1_200))
                     .atMost(Duration.ofSeconds(5))
                     .until(() -> !net.hasAddress(11, VIP));
@@ -107,17 +106,22 @@ class DeadMansSwitchTest {
     @Test
     void aReloadTurnsTheLifetimeOffAndOnAgain() {
         try (VrrpEngine engine = net.engine(11, told)) {
-            engine.apply(EngineSpec.of(
-                            List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build())))
+            Engines.apply(
+                            engine,
+                            List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build()))
                     .join();
             awaitMaster(engine);
             assertThat(shown()).contains("valid_lft forever");
-            engine.apply(EngineSpec.of(List.of(
-                            spec().v3(TENTH).vipLifetime(Duration.ofSeconds(30)).build())))
+            Engines.apply(
+                            engine,
+                            List.of(spec().v3(TENTH)
+                                    .vipLifetime(Duration.ofSeconds(30))
+                                    .build()))
                     .join();
             await().until(() -> shown().matches("(?s).*valid_lft (30|2\\d)sec.*"));
-            engine.apply(EngineSpec.of(
-                            List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build())))
+            Engines.apply(
+                            engine,
+                            List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build()))
                     .join();
             await().until(() -> shown().contains("valid_lft forever"));
             assertThat(told.transitions).hasSize(2);
@@ -128,8 +132,9 @@ class DeadMansSwitchTest {
     @Test
     void anOwnersOwnAddressStaysForEver() {
         try (VrrpEngine engine = net.engine(11, told)) {
-            engine.apply(EngineSpec.of(
-                            List.of(spec().priority(255).addresses("10.77.0.11").build())))
+            Engines.apply(
+                            engine,
+                            List.of(spec().priority(255).addresses("10.77.0.11").build()))
                     .join();
             awaitMaster(engine);
             assertThat(net.on(11, "ip -o -4 addr show dev eth0")).contains("valid_lft forever");

@@ -11,7 +11,6 @@ import dev.holdfast.vrrp.engine.loop.FloodLimiter;
 import dev.holdfast.vrrp.engine.neighbours.NeighbourSendSocket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
@@ -45,11 +44,9 @@ class EngineOnHostsTest extends TwoEngines {
     private static final int FLOOD = 10 * FloodLimiter.MAX_PER_SECOND;
 
     private void electFirst() {
-        one.apply(EngineSpec.of(List.of(spec().priority(200).v3(TENTH).build())))
-                .join();
+        Engines.apply(one, List.of(spec().priority(200).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(List.of(spec().priority(100).v3(TENTH).build())))
-                .join();
+        Engines.apply(two, List.of(spec().priority(100).v3(TENTH).build())).join();
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
     }
 
@@ -130,24 +127,33 @@ class EngineOnHostsTest extends TwoEngines {
     @ParameterizedTest
     @ValueSource(ints = {100, 50})
     void aReloadMovesAnAddressFromALaterInstanceToAnEarlierOne(int priorityOfTheSecond) {
-        one.apply(EngineSpec.of(List.of(
-                        member("VI_1", 51).build(), second(priorityOfTheSecond).build())))
+        Engines.apply(
+                        one,
+                        List.of(
+                                member("VI_1", 51).build(),
+                                second(priorityOfTheSecond).build()))
                 .join();
         awaitMaster(one, "VI_1");
         if (priorityOfTheSecond == 50) {
-            two.apply(EngineSpec.of(List.of(second(200)
-                            .addresses("10.77.0.102/24", "10.77.0.109/24")
-                            .build())))
+            Engines.apply(
+                            two,
+                            List.of(second(200)
+                                    .addresses("10.77.0.102/24", "10.77.0.109/24")
+                                    .build()))
                     .join();
             await().until(() -> one.status().join().getLast().state() == VrrpState.BACKUP);
         } else {
             awaitMaster(one, "VI_2");
         }
-        one.apply(EngineSpec.of(List.of(
-                        member("VI_1", 51)
-                                .addresses("10.77.0.100/24", "10.77.0.102/24")
-                                .build(),
-                        second(priorityOfTheSecond).addresses("10.77.0.103/24").build())))
+        Engines.apply(
+                        one,
+                        List.of(
+                                member("VI_1", 51)
+                                        .addresses("10.77.0.100/24", "10.77.0.102/24")
+                                        .build(),
+                                second(priorityOfTheSecond)
+                                        .addresses("10.77.0.103/24")
+                                        .build()))
                 .join();
         assertThat(net.hasAddress(11, VIP)).isTrue();
         assertThat(net.hasAddress(11, "10.77.0.102")).isTrue();
@@ -166,11 +172,15 @@ class EngineOnHostsTest extends TwoEngines {
                 1,
                 Duration.ZERO,
                 Duration.ZERO);
-        one.apply(EngineSpec.of(List.of(
-                        spec().priority(200).v3(TENTH).announcements(noAnswers).build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(200)
+                                .v3(TENTH)
+                                .announcements(noAnswers)
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
+        Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
         await().until(() -> status(two).advertsReceived() > 0);
         net.on(13, "ip neigh replace " + VIP + " lladdr 02:00:0a:4d:00:0b dev eth0 nud stale");
         CompletableFuture<List<HandOverResult>> handOver = one.handOver(Optional.of("VI_1"));
@@ -194,23 +204,31 @@ class EngineOnHostsTest extends TwoEngines {
     /** As keepalived has it: each has its own peers, and hears them alone. */
     @Test
     void oneVirtualRouterIdServesInstancesWithOtherPeers() {
-        one.apply(EngineSpec.of(List.of(
-                        member("alone", 51)
-                                .addresses("10.77.0.102/24")
-                                .unicast("10.77.0.13")
-                                .build(),
-                        member("shared", 51).number(1).unicast("10.77.0.12").build())))
+        Engines.apply(
+                        one,
+                        List.of(
+                                member("alone", 51)
+                                        .addresses("10.77.0.102/24")
+                                        .unicast("10.77.0.13")
+                                        .build(),
+                                member("shared", 51)
+                                        .number(1)
+                                        .unicast("10.77.0.12")
+                                        .build()))
                 .join();
         awaitMaster(one, "alone");
         awaitMaster(one, "shared");
-        two.apply(EngineSpec.of(List.of(
-                        spec().priority(200).v3(TENTH).unicast("10.77.0.11").build())))
+        Engines.apply(
+                        two,
+                        List.of(spec().priority(200)
+                                .v3(TENTH)
+                                .unicast("10.77.0.11")
+                                .build()))
                 .join();
         awaitState(two, VrrpState.MASTER);
         await().until(() -> one.status().join().getLast().state() == VrrpState.BACKUP);
         assertThat(one.status().join().getFirst().state()).isEqualTo(VrrpState.MASTER);
-        one.apply(EngineSpec.of(
-                        List.of(member("shared", 51).unicast("10.77.0.12").build())))
+        Engines.apply(one, List.of(member("shared", 51).unicast("10.77.0.12").build()))
                 .join();
         assertThat(status(one).state()).isEqualTo(VrrpState.BACKUP);
     }
@@ -222,8 +240,7 @@ class EngineOnHostsTest extends TwoEngines {
 
     @Test
     void anInterfaceThatGetsAnotherNameKeepsNoAddress() {
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "ip link set eth0 name wan0");
@@ -244,15 +261,14 @@ class EngineOnHostsTest extends TwoEngines {
     @Test
     void anAddressLeftBehindByAKilledRunIsRemovedAtTheStart() {
         net.on(12, "ip addr add 10.77.0.100/24 dev eth0");
-        two.apply(EngineSpec.of(List.of(spec().build()))).join();
+        Engines.apply(two, List.of(spec().build())).join();
         assertThat(net.hasAddress(12, VIP)).isFalse();
         assertThat(second.troubles).singleElement().asString().contains("not MASTER");
     }
 
     @Test
     void anOwnersOwnAddressIsAdoptedAndStays() {
-        one.apply(EngineSpec.of(
-                        List.of(spec().priority(255).addresses("10.77.0.11").build())))
+        Engines.apply(one, List.of(spec().priority(255).addresses("10.77.0.11").build()))
                 .join();
         assertThat(status(one).state()).isEqualTo(VrrpState.MASTER);
         assertThat(net.on(11, "ip -o -4 addr show dev eth0").lines().count()).isEqualTo(1);
@@ -262,7 +278,7 @@ class EngineOnHostsTest extends TwoEngines {
 
     @Test
     void anOwnersFloatingAddressIsReleased() {
-        one.apply(EngineSpec.of(List.of(spec().priority(255).build()))).join();
+        Engines.apply(one, List.of(spec().priority(255).build())).join();
         assertThat(net.hasAddress(11, VIP)).isTrue();
         one.stop().join();
         assertThat(net.hasAddress(11, VIP)).isFalse();
@@ -271,11 +287,11 @@ class EngineOnHostsTest extends TwoEngines {
     @Test
     void anOwnersAddressOfAnEarlierRunIsKnownAsOurs() {
         InstanceSpec owner = spec().priority(255).build();
-        one.apply(EngineSpec.of(List.of(owner))).join();
+        Engines.apply(one, List.of(owner)).join();
         // It finds the address there, as a run after a crash does, and must not take it for the host's own.
         RecordingListener third = new RecordingListener();
         try (VrrpEngine later = net.engine(11, third)) {
-            later.apply(EngineSpec.of(List.of(owner))).join();
+            Engines.apply(later, List.of(owner)).join();
         }
         await().untilAsserted(() ->
                 assertThat(first.troubles).singleElement().asString().contains("vanished"));
@@ -321,7 +337,7 @@ class EngineOnHostsTest extends TwoEngines {
 
     @Test
     void anInterfaceThatAppearsLaterIsWaitedFor() {
-        one.apply(EngineSpec.of(List.of(spec().on("late0").v3(TENTH).build()))).join();
+        Engines.apply(one, List.of(spec().on("late0").v3(TENTH).build())).join();
         assertThat(status(one).state()).isEqualTo(VrrpState.FAULT);
         net.on(11, "ip link add late0 type veth peer name late1");
         net.on(11, "ip link set late1 up");
@@ -334,12 +350,12 @@ class EngineOnHostsTest extends TwoEngines {
 
     @Test
     void aConfiguredSourceThatIsNotHereIsAFaultUntilItIs() {
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).source("10.77.0.99").build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).source("10.77.0.99").build()))
                 .join();
         assertThat(status(one).faults()).containsExactly("source address 10.77.0.99 is not on this host");
         net.on(11, "ip addr add 10.77.0.99/24 dev eth0");
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).priority(50).build()))).join();
+        Engines.apply(two, List.of(spec().v3(TENTH).priority(50).build())).join();
         await().untilAsserted(() -> assertThat(status(two).masterAddress()).hasToString("Optional[10.77.0.99]"));
     }
 
@@ -359,16 +375,28 @@ class EngineOnHostsTest extends TwoEngines {
 
     @Test
     void unicastPeersElectAndStrangersAreRefused() {
-        one.apply(EngineSpec.of(List.of(
-                        spec().priority(200).v3(TENTH).unicast("10.77.0.12").build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(200)
+                                .v3(TENTH)
+                                .unicast("10.77.0.12")
+                                .build()))
                 .join();
-        two.apply(EngineSpec.of(List.of(
-                        spec().priority(100).v3(TENTH).unicast("10.77.0.11").build())))
+        Engines.apply(
+                        two,
+                        List.of(spec().priority(100)
+                                .v3(TENTH)
+                                .unicast("10.77.0.11")
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         await().untilAsserted(() -> assertThat(status(two).advertsReceived()).isPositive());
-        two.apply(EngineSpec.of(List.of(
-                        spec().priority(100).v3(TENTH).unicast("10.77.0.99").build())))
+        Engines.apply(
+                        two,
+                        List.of(spec().priority(100)
+                                .v3(TENTH)
+                                .unicast("10.77.0.99")
+                                .build()))
                 .join();
         await().untilAsserted(() -> assertThat(second.rejected).contains(RejectReason.UNKNOWN_PEER));
     }
@@ -376,7 +404,7 @@ class EngineOnHostsTest extends TwoEngines {
     /** A DHCP client that loses its lease makes up an address. The peers would neither hear it nor send to it. */
     @Test
     void aUnicastRouterDoesNotSendFromAnAddressThatItsPeersDoNotKnow() {
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).unicast("10.77.0.12").build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).unicast("10.77.0.12").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "ip addr add 169.254.7.7/16 dev eth0");
@@ -385,15 +413,19 @@ class EngineOnHostsTest extends TwoEngines {
 
         net.on(11, "ip addr add 10.78.0.11/24 dev eth0");
         net.on(11, "ip addr add 10.77.0.11/24 dev eth0");
-        one.apply(EngineSpec.of(List.of(spec().priority(200)
-                        .v3(TENTH)
-                        .unicast("10.77.0.11", "10.77.0.12")
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(200)
+                                .v3(TENTH)
+                                .unicast("10.77.0.11", "10.77.0.12")
+                                .build()))
                 .join();
-        two.apply(EngineSpec.of(List.of(spec().priority(100)
-                        .v3(TENTH)
-                        .unicast("10.77.0.11", "10.77.0.12")
-                        .build())))
+        Engines.apply(
+                        two,
+                        List.of(spec().priority(100)
+                                .v3(TENTH)
+                                .unicast("10.77.0.11", "10.77.0.12")
+                                .build()))
                 .join();
         await().untilAsserted(() -> assertThat(status(two).masterAddress()).hasToString("Optional[10.77.0.11]"));
         net.on(11, "ip addr del 10.77.0.11/24 dev eth0");
@@ -403,10 +435,9 @@ class EngineOnHostsTest extends TwoEngines {
 
     @Test
     void anEmptyListOfPeersSaysNothing() {
-        one.apply(EngineSpec.of(List.of(spec().priority(200).v3(TENTH).unicast().build())))
+        Engines.apply(one, List.of(spec().priority(200).v3(TENTH).unicast().build()))
                 .join();
-        two.apply(EngineSpec.of(List.of(spec().priority(100).v3(TENTH).build())))
-                .join();
+        Engines.apply(two, List.of(spec().priority(100).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         awaitState(two, VrrpState.MASTER);
         assertThat(status(one).advertsSent()).isZero();
@@ -415,18 +446,16 @@ class EngineOnHostsTest extends TwoEngines {
 
     @Test
     void aWrongPasswordIsRefusedAndCounted() {
-        one.apply(EngineSpec.of(List.of(spec().priority(255).pass("right").build())))
-                .join();
-        two.apply(EngineSpec.of(List.of(spec().priority(100).pass("wrong").build())))
-                .join();
+        Engines.apply(one, List.of(spec().priority(255).pass("right").build())).join();
+        Engines.apply(two, List.of(spec().priority(100).pass("wrong").build())).join();
         await().untilAsserted(() -> assertThat(status(two).rejected()).containsKey(RejectReason.AUTH_DATA));
         assertThat(status(two).advertsReceived()).isZero();
     }
 
     @Test
     void anUnknownVirtualRouterIdIsCountedForTheInterface() {
-        one.apply(EngineSpec.of(List.of(spec().priority(255).vrid(7).build()))).join();
-        two.apply(EngineSpec.of(List.of(spec().build()))).join();
+        Engines.apply(one, List.of(spec().priority(255).vrid(7).build())).join();
+        Engines.apply(two, List.of(spec().build())).join();
         await().untilAsserted(() ->
                 assertThat(two.rejectedByInterface().join().get("eth0")).containsKey(RejectReason.UNKNOWN_VRID));
     }
@@ -488,25 +517,31 @@ class EngineOnHostsTest extends TwoEngines {
     void aReloadKeepsWhatStaysAndMovesWhatChanges() {
         InstanceSpec unchanged =
                 spec().name("VI_2").vrid(52).v3(TENTH).addresses("10.77.0.102").build();
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).build(), unchanged))).join();
+        Engines.apply(one, List.of(spec().v3(TENTH).build(), unchanged)).join();
         awaitState(one, VrrpState.MASTER);
         await().until(() -> one.status().join().get(1).state() == VrrpState.MASTER);
         int before = first.transitions.size();
 
-        one.apply(EngineSpec.of(List.of(
-                        spec().name("under another name")
-                                .v3(TENTH)
-                                .priority(150)
-                                .addresses("10.77.0.100/24", "10.77.0.101")
-                                .build(),
-                        unchanged)))
+        Engines.apply(
+                        one,
+                        List.of(
+                                spec().name("under another name")
+                                        .v3(TENTH)
+                                        .priority(150)
+                                        .addresses("10.77.0.100/24", "10.77.0.101")
+                                        .build(),
+                                unchanged))
                 .join();
         assertThat(first.transitions).hasSize(before);
         assertThat(net.hasAddress(11, VIP)).isTrue();
         assertThat(net.hasAddress(11, "10.77.0.101")).isTrue();
 
-        one.apply(EngineSpec.of(List.of(
-                        spec().v3(TENTH).priority(150).addresses("10.77.0.101").build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .priority(150)
+                                .addresses("10.77.0.101")
+                                .build()))
                 .join();
         assertThat(net.hasAddress(11, VIP)).isFalse();
         assertThat(net.hasAddress(11, "10.77.0.101")).isTrue();
@@ -517,32 +552,31 @@ class EngineOnHostsTest extends TwoEngines {
 
     @Test
     void excludedAddressesMoveToo() {
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH).excluded("10.77.0.200/24").build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).excluded("10.77.0.200/24").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(net.hasAddress(11, "10.77.0.200")).isTrue();
-        one.apply(EngineSpec.of(List.of())).join();
+        Engines.apply(one, List.of()).join();
         assertThat(net.hasAddress(11, "10.77.0.200")).isFalse();
         assertThat(net.hasAddress(11, VIP)).isFalse();
     }
 
     /** A renewal right after a deletion would put the address back before the engine sees that it is gone. */
     private void electWithoutRenewals() {
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
     }
 
     @Test
     void aNewInstanceWithTrackersDoesNotPreemptBeforeTheirFirstResult() {
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH.multipliedBy(3)).priority(100).build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH.multipliedBy(3)).priority(100).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         InstanceSpec better = spec().v3(TENTH.multipliedBy(3)).priority(200).build();
-        two.apply(EngineSpec.of(List.of(better)), Set.of(better.name())).join();
+        two.apply(Engines.specOf(List.of(better)), Set.of(better.name())).join();
         await().until(() -> status(two).advertsReceived() > 6);
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
         two.track(better.name(), new EffectivePriority(200, List.of())).join();

@@ -2,7 +2,6 @@ package dev.holdfast.vrrp.engine;
 
 import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,7 +75,7 @@ final class EngineProcess {
             spec.vipLifetime(Duration.ZERO);
         }
         Runtime.getRuntime().addShutdownHook(new Thread(engine::close));
-        engine.apply(EngineSpec.of(List.of(spec.build()))).join();
+        Engines.apply(engine, List.of(spec.build())).join();
         int printed = 0;
         while (System.in.available() >= 0) {
             for (; printed < told.transitions.size(); printed++) {

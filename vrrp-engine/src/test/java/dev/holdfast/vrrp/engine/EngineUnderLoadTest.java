@@ -10,7 +10,6 @@ import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.loop.FloodLimiter;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -103,9 +102,9 @@ class EngineUnderLoadTest {
 
     @Test
     void oneAdvertAfterAnotherAllocatesNothing() {
-        one.apply(EngineSpec.of(many(200))).join();
+        Engines.apply(one, many(200)).join();
         await().until(() -> one.status().join().stream().allMatch(s -> s.state() == VrrpState.MASTER));
-        two.apply(EngineSpec.of(many(100))).join();
+        Engines.apply(two, many(100)).join();
         // Until the compiler has seen the code often enough it boxes here and there; then there must be a calm second.
         await().atMost(Duration.ofSeconds(60)).until(() -> {
             long sent = sent(one);
@@ -125,7 +124,7 @@ class EngineUnderLoadTest {
     @Test
     void garbageIsCountedAndTheRoleStays() {
         InstanceSpec master = spec().v3(Duration.ofMillis(100)).build();
-        one.apply(EngineSpec.of(List.of(master))).join();
+        Engines.apply(one, List.of(master)).join();
         await().until(() -> one.status().join().getFirst().state() == VrrpState.MASTER);
         sendGarbage(2_000, 2, Advertisement.HOP_LIMIT);
         await().untilAsserted(() -> {
@@ -147,12 +146,12 @@ class EngineUnderLoadTest {
     @CsvSource({"true, 255", "false, 254"})
     void aForgedFloodDoesNotShutOutTheHostItSeemsToComeFrom(boolean signed, int ttl) {
         SpecBuilder spec = (signed ? spec().signed() : spec()).v3(Duration.ofMillis(100));
-        one.apply(EngineSpec.of(List.of(spec.priority(100).build()))).join();
+        Engines.apply(one, List.of(spec.priority(100).build())).join();
         TwoEngines.awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(List.of(spec.priority(50).build()))).join();
+        Engines.apply(two, List.of(spec.priority(50).build())).join();
 
         sendGarbage(3 * FloodLimiter.MAX_PER_SECOND, 1, ttl);
-        two.apply(EngineSpec.of(List.of(spec.priority(200).build()))).join();
+        Engines.apply(two, List.of(spec.priority(200).build())).join();
 
         TwoEngines.awaitState(one, VrrpState.BACKUP);
         long sent = sent(two);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.engine.status.HandOverResult.Outcome;
 import dev.holdfast.vrrp.fsm.TransitionReason;
@@ -65,9 +64,9 @@ class HandOverOnHostsTest {
     }
 
     private void elect(SpecBuilder high, SpecBuilder low) {
-        one.apply(EngineSpec.of(List.of(high.build()))).join();
+        Engines.apply(one, List.of(high.build())).join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(List.of(low.build()))).join();
+        Engines.apply(two, List.of(low.build())).join();
         await().until(() -> two.status().join().getFirst().advertsReceived() > 0);
     }
 
@@ -105,7 +104,7 @@ class HandOverOnHostsTest {
         elect(router(200), router(100));
         handOver(one);
 
-        one.apply(EngineSpec.of(List.of(router(200).build()))).join();
+        Engines.apply(one, List.of(router(200).build())).join();
 
         awaitState(one, VrrpState.MASTER);
         assertThat(first.transitions.getLast().reason()).isEqualTo(TransitionReason.PREEMPTED_LOWER_PRIORITY);
@@ -124,7 +123,7 @@ class HandOverOnHostsTest {
 
     @Test
     void withNobodyToFollowTheAddressesNeverLeave() {
-        one.apply(EngineSpec.of(List.of(router(200).build()))).join();
+        Engines.apply(one, List.of(router(200).build())).join();
         awaitState(one, VrrpState.MASTER);
         int before = first.transitions.size();
 
@@ -159,8 +158,7 @@ class HandOverOnHostsTest {
     @Test
     void anAddressOfTheHostItselfStays() {
         net.on(11, "ip addr add " + VIP + "/24 dev eth0");
-        one.apply(EngineSpec.of(List.of(spec().priority(255).v3(TENTH).build())))
-                .join();
+        Engines.apply(one, List.of(spec().priority(255).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
 
         assertThat(handOver(one).outcome()).isEqualTo(Outcome.OWN_ADDRESSES);
@@ -190,8 +188,8 @@ class HandOverOnHostsTest {
 
     @Test
     void aBackupThatLeavesSaysNothingOfASuccessor() {
-        one.apply(EngineSpec.of(List.of(router(200).build()))).join();
-        two.apply(EngineSpec.of(List.of(router(100).build()))).join();
+        Engines.apply(one, List.of(router(200).build())).join();
+        Engines.apply(two, List.of(router(100).build())).join();
         awaitState(one, VrrpState.MASTER);
         awaitState(two, VrrpState.BACKUP);
 
@@ -203,7 +201,7 @@ class HandOverOnHostsTest {
 
     @Test
     void leavingWithNobodyToFollowEnds() {
-        one.apply(EngineSpec.of(List.of(router(200).build()))).join();
+        Engines.apply(one, List.of(router(200).build())).join();
         awaitState(one, VrrpState.MASTER);
 
         one.leave(SOON).join();
@@ -215,8 +213,9 @@ class HandOverOnHostsTest {
     @Test
     void leavingDoesNotTakeLongerThanItMay() {
         // An owner, who is MASTER at once; with such an interval it would wait for a successor for half a minute.
-        one.apply(EngineSpec.of(
-                        List.of(spec().priority(255).v3(Duration.ofSeconds(30)).build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(255).v3(Duration.ofSeconds(30)).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         long at = System.nanoTime();
@@ -229,7 +228,7 @@ class HandOverOnHostsTest {
 
     @Test
     void aFaultInTheMiddleReleasesAtOnce() {
-        one.apply(EngineSpec.of(List.of(router(200).build()))).join();
+        Engines.apply(one, List.of(router(200).build())).join();
         awaitState(one, VrrpState.MASTER);
         CompletableFuture<List<HandOverResult>> ordered = one.handOver(Optional.of("VI_1"));
 

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.vrrp.engine.ffi.Ipv6Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -33,10 +32,8 @@ class Ipv6OnHostsTest extends TwoEngines {
     }
 
     private void electFirst() {
-        one.apply(EngineSpec.of(List.of(spec().priority(200).ipv6(TENTH).build())))
-                .join();
-        two.apply(EngineSpec.of(List.of(spec().priority(100).ipv6(TENTH).build())))
-                .join();
+        Engines.apply(one, List.of(spec().priority(200).ipv6(TENTH).build())).join();
+        Engines.apply(two, List.of(spec().priority(100).ipv6(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         await().until(() -> status(two).advertsReceived() > 0);
     }
@@ -87,16 +84,17 @@ class Ipv6OnHostsTest extends TwoEngines {
 
     @Test
     void bothFamiliesRunSideBySideWithOneRouterId() {
-        one.apply(EngineSpec.of(List.of(
-                        spec().v3(TENTH).excluded("fd00:77::200/64").build(),
-                        spec().name("VI_6").ipv6(TENTH).build())))
+        Engines.apply(
+                        one,
+                        List.of(
+                                spec().v3(TENTH).excluded("fd00:77::200/64").build(),
+                                spec().name("VI_6").ipv6(TENTH).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(net.hasAddress(11, "10.77.0.100")).isTrue();
         assertThat(net.hasIpv6Address(11, VIP)).isTrue();
         assertThat(net.hasIpv6Address(11, "fd00:77::200")).isTrue();
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH).excluded("fd00:77::200/64").build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).excluded("fd00:77::200/64").build()))
                 .join();
         assertThat(net.hasIpv6Address(11, VIP)).isFalse();
         assertThat(net.hasAddress(11, "10.77.0.100")).isTrue();
@@ -106,8 +104,7 @@ class Ipv6OnHostsTest extends TwoEngines {
     @Test
     void anExcludedIpv6AddressOfAnIpv4InstanceIsAnnouncedToo() {
         net.on(13, "ip -6 neigh replace fd00:77::200 lladdr 02:00:0a:4d:00:77 dev eth0 nud stale");
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH).excluded("fd00:77::200/64").build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).excluded("fd00:77::200/64").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         await().until(() -> net.on(13, "ip -6 neigh show fd00:77::200").contains("02:00:0a:4d:00:0b"));
@@ -115,17 +112,21 @@ class Ipv6OnHostsTest extends TwoEngines {
 
     @Test
     void unicastPeersElect() {
-        one.apply(EngineSpec.of(List.of(spec().priority(200)
-                        .ipv6(TENTH)
-                        .unicast("fd00:77::12")
-                        .source("fd00:77::11")
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(200)
+                                .ipv6(TENTH)
+                                .unicast("fd00:77::12")
+                                .source("fd00:77::11")
+                                .build()))
                 .join();
-        two.apply(EngineSpec.of(List.of(spec().priority(100)
-                        .ipv6(TENTH)
-                        .unicast("fd00:77::11")
-                        .source("fd00:77::12")
-                        .build())))
+        Engines.apply(
+                        two,
+                        List.of(spec().priority(100)
+                                .ipv6(TENTH)
+                                .unicast("fd00:77::11")
+                                .source("fd00:77::12")
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         await().until(() -> status(two).advertsReceived() > 0);
@@ -135,7 +136,7 @@ class Ipv6OnHostsTest extends TwoEngines {
 
     @Test
     void whatHasPassedARouterOrHasAWrongChecksumIsRefused() {
-        one.apply(EngineSpec.of(List.of(spec().ipv6(TENTH).build()))).join();
+        Engines.apply(one, List.of(spec().ipv6(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         byte[] wrongChecksum = {
             0x31, 51, (byte) 200, 1, 0, 10, 0x12, 0x34, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1
@@ -174,7 +175,7 @@ class Ipv6OnHostsTest extends TwoEngines {
     @Test
     void withoutALinkLocalAddressItIsAFaultUntilThereIsOne() {
         net.on(11, "ip -6 addr flush dev eth0 scope link");
-        one.apply(EngineSpec.of(List.of(spec().ipv6(TENTH).build()))).join();
+        Engines.apply(one, List.of(spec().ipv6(TENTH).build())).join();
         assertThat(status(one).faults())
                 .containsExactly(
                         "interface eth0 has no link-local IPv6 address of its own to send advertisements from");

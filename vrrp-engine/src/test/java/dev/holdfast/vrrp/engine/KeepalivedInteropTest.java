@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -145,8 +144,9 @@ class KeepalivedInteropTest {
     }
 
     private void startOurs(Dialect dialect, int priority) {
-        engine.apply(EngineSpec.of(
-                        List.of(dialect.ours().apply(spec().priority(priority)).build())))
+        Engines.apply(
+                        engine,
+                        List.of(dialect.ours().apply(spec().priority(priority)).build()))
                 .join();
     }
 
@@ -193,8 +193,9 @@ class KeepalivedInteropTest {
     void aKeepalivedThatOwnsTheAddressGetsItBack() throws IOException {
         String own = "10.77.0.12/24";
         startKeepalived(new Dialect("", s -> s, "version 3\nadvert_int 0.1\nmcast_src_ip 10.77.0.12", 100), 255, own);
-        engine.apply(EngineSpec.of(
-                        List.of(spec().v3(Duration.ofMillis(100)).addresses(own).build())))
+        Engines.apply(
+                        engine,
+                        List.of(spec().v3(Duration.ofMillis(100)).addresses(own).build()))
                 .join();
         await().until(() -> ours().advertsReceived() > 0);
 
@@ -217,7 +218,7 @@ class KeepalivedInteropTest {
         assertThat(holds(dialect, 12)).isFalse();
         assertThat(log()).doesNotContain("MASTER STATE");
 
-        engine.apply(EngineSpec.of(List.of())).join();
+        Engines.apply(engine, List.of()).join();
         assertThat(holds(dialect, 11)).isFalse();
         await().until(() -> holds(dialect, 12));
         assertThat(log()).as("it need not wait for more than the skew").contains("received priority 0 advertisement");

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -95,11 +96,13 @@ class KeepalivedSyncGroupTest {
         InstanceSpec first = outer.build();
         InstanceSpec second =
                 outer.name("inner").on("eth1").addresses("10.78.0.100/24").build();
-        engine.apply(new EngineSpec(
-                        List.of(first, second),
-                        List.of(new GroupSpec("G1", List.of("outer", "inner"))),
-                        Duration.ZERO,
-                        Map.of()))
+        engine.apply(
+                        new EngineSpec(
+                                List.of(first, second),
+                                List.of(new GroupSpec("G1", List.of("outer", "inner"))),
+                                Duration.ZERO,
+                                Map.of()),
+                        Set.of())
                 .join();
     }
 

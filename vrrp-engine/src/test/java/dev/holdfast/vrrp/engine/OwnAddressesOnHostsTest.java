@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.fsm.TransitionReason;
@@ -46,7 +45,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     @Test
     void anOwnersAddressFromDhcpKeepsItsLease() {
         net.on(11, "ip addr change 10.77.0.11/24 dev eth0 valid_lft 600 preferred_lft 600");
-        one.apply(EngineSpec.of(List.of(ofFirstHost(255).build()))).join();
+        Engines.apply(one, List.of(ofFirstHost(255).build())).join();
         awaitState(one, VrrpState.MASTER);
         assertThat(shown(OWN)).containsPattern("valid_lft (600|5\\d\\d)sec");
         one.stop().join();
@@ -77,8 +76,8 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     @ValueSource(ints = {0, 1})
     void anOwnerThatReturnsGetsItsAddressBack(int acceptLocal) {
         net.on(12, "sysctl -qw net.ipv4.conf.eth0.accept_local=" + acceptLocal);
-        one.apply(EngineSpec.of(List.of(ofFirstHost(255).build()))).join();
-        two.apply(EngineSpec.of(List.of(ofFirstHost(100).build()))).join();
+        Engines.apply(one, List.of(ofFirstHost(255).build())).join();
+        Engines.apply(two, List.of(ofFirstHost(100).build())).join();
         await().until(() -> status(two).advertsReceived() > 0);
 
         net.cut(11, true);
@@ -87,17 +86,17 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         awaitState(two, VrrpState.BACKUP);
         assertThat(net.hasAddress(12, OWN)).isFalse();
 
-        one.apply(EngineSpec.of(List.of())).join();
+        Engines.apply(one, List.of()).join();
         awaitState(two, VrrpState.MASTER);
-        one.apply(EngineSpec.of(List.of(ofFirstHost(255).build()))).join();
+        Engines.apply(one, List.of(ofFirstHost(255).build())).join();
         awaitState(two, VrrpState.BACKUP);
         assertThat(status(one).state()).isEqualTo(VrrpState.MASTER);
         // Also while the other one waits for a successor; a busy machine may let it wait in vain.
         await().until(() -> {
-            one.apply(EngineSpec.of(List.of())).join();
+            Engines.apply(one, List.of()).join();
             awaitState(two, VrrpState.MASTER);
             CompletableFuture<List<HandOverResult>> handOver = two.handOver(Optional.of("VI_1"));
-            one.apply(EngineSpec.of(List.of(ofFirstHost(255).build()))).join();
+            Engines.apply(one, List.of(ofFirstHost(255).build())).join();
             return handOver.join().getFirst().outcome() == HandOverResult.Outcome.HANDED_OVER;
         });
     }
@@ -106,11 +105,11 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     void soDoesAnOwnerOverIpv6() {
         net.enableIpv6(11, 12);
         String own = "fe80::aff:fe4d:b/64";
-        one.apply(EngineSpec.of(
-                        List.of(spec().priority(255).ipv6(TENTH).addresses(own).build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(255).ipv6(TENTH).addresses(own).build()))
                 .join();
-        two.apply(EngineSpec.of(List.of(spec().ipv6(TENTH).addresses(own).build())))
-                .join();
+        Engines.apply(two, List.of(spec().ipv6(TENTH).addresses(own).build())).join();
         await().until(() -> status(two).advertsReceived() > 0);
 
         net.cut(11, true);
@@ -124,17 +123,20 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     void anOwnerWhoseAddressWasRefusedAtItsBootUsesItAll() {
         net.enableIpv6(11, 12);
         String own = "fd00:77::50/64";
-        two.apply(EngineSpec.of(
-                        List.of(spec().ipv6(TENTH).addresses("fe80::50/64", own).build())))
+        Engines.apply(
+                        two,
+                        List.of(spec().ipv6(TENTH).addresses("fe80::50/64", own).build()))
                 .join();
         awaitState(two, VrrpState.MASTER);
         net.on(11, "sysctl -qw net.ipv6.conf.eth0.accept_dad=1");
         net.on(11, "ip addr add " + own + " dev eth0");
         await().until(() -> net.on(11, "ip -6 addr show dev eth0").contains("dadfailed"));
-        one.apply(EngineSpec.of(List.of(spec().priority(255)
-                        .ipv6(TENTH)
-                        .addresses("fe80::50/64", own)
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(255)
+                                .ipv6(TENTH)
+                                .addresses("fe80::50/64", own)
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         awaitState(two, VrrpState.BACKUP);
@@ -149,7 +151,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     @Test
     void anOwnerWhoseAddressIsTakenFromItDoesNotPutItBack() {
         net.on(11, "ip addr add 10.77.0.111/24 dev eth0");
-        one.apply(EngineSpec.of(List.of(ofFirstHost(255).build()))).join();
+        Engines.apply(one, List.of(ofFirstHost(255).build())).join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "ip addr del " + OWN + "/24 dev eth0");
         awaitState(one, VrrpState.FAULT);
@@ -160,11 +162,14 @@ class OwnAddressesOnHostsTest extends TwoEngines {
 
     @Test
     void aHostKeepsItsOnlyOwnAddressWhenSomebodyCallsItVirtual() {
-        one.apply(EngineSpec.of(List.of(ofFirstHost(100).addresses(VIP + "/24").build())))
+        Engines.apply(one, List.of(ofFirstHost(100).addresses(VIP + "/24").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        one.apply(EngineSpec.of(List.of(
-                        ofFirstHost(100).addresses(OWN + "/24", VIP + "/24").build())))
+        Engines.apply(
+                        one,
+                        List.of(ofFirstHost(100)
+                                .addresses(OWN + "/24", VIP + "/24")
+                                .build()))
                 .join();
         awaitState(one, VrrpState.FAULT);
         assertThat(net.hasAddress(11, VIP)).isFalse();
@@ -178,8 +183,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         killed.destroyForcibly();
         await().until(() -> !killed.isAlive());
         assertThat(net.hasAddress(11, VIP)).isTrue();
-        one.apply(EngineSpec.of(
-                        List.of(ofFirstHost(100).addresses("10.77.0.101/24").build())))
+        Engines.apply(one, List.of(ofFirstHost(100).addresses("10.77.0.101/24").build()))
                 .join();
         assertThat(net.hasAddress(11, VIP)).isFalse();
         assertThat(net.hasAddress(11, OWN)).isTrue();
@@ -190,7 +194,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     @Test
     void aLeftoverThatWasFirstDoesNotTakeTheHostsOwnAddressWithIt() {
         ownIsSecondaryTo(VIP);
-        one.apply(EngineSpec.of(List.of(spec().build()))).join();
+        Engines.apply(one, List.of(spec().build())).join();
         assertThat(net.hasAddress(11, VIP)).isFalse();
         assertThat(net.hasAddress(11, OWN)).isTrue();
     }
@@ -221,10 +225,9 @@ class OwnAddressesOnHostsTest extends TwoEngines {
 
     @Test
     void aMasterThatLosesItsOwnAddressSaysSo() {
-        one.apply(EngineSpec.of(List.of(spec().priority(200).v3(TENTH).build())))
-                .join();
+        Engines.apply(one, List.of(spec().priority(200).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
+        Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
         await().until(() -> status(two).advertsReceived() > 0);
         net.on(11, "ip addr del 10.77.0.11/24 dev eth0");
         awaitState(two, VrrpState.MASTER);
@@ -236,7 +239,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     void neighboursLearnAnotherMacOfTheInterfaceAtOnce() {
         AnnounceSpec once = new AnnounceSpec(
                 1, Duration.ZERO, Duration.ZERO, 1, Duration.ZERO, Duration.ZERO, 1, Duration.ZERO, Duration.ZERO);
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).announcements(once).build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).announcements(once).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         net.on(13, "ip neigh replace " + VIP + " lladdr 02:00:0a:4d:00:0b dev eth0 nud reachable");
@@ -254,9 +257,9 @@ class OwnAddressesOnHostsTest extends TwoEngines {
                 .addresses()
                 .and(VipAddress.parse(VIP + "/24").with(AddressOptions.none().on("eth0")))
                 .ignoreInterface();
-        two.apply(EngineSpec.of(List.of(heartbeat.priority(200).build()))).join();
+        Engines.apply(two, List.of(heartbeat.priority(200).build())).join();
         awaitState(two, VrrpState.MASTER);
-        one.apply(EngineSpec.of(List.of(heartbeat.priority(100).build()))).join();
+        Engines.apply(one, List.of(heartbeat.priority(100).build())).join();
         await().until(() -> status(one).advertsReceived() > 0);
         assertThat(net.hasAddress(11, VIP)).isFalse();
 
@@ -270,11 +273,15 @@ class OwnAddressesOnHostsTest extends TwoEngines {
 
     @Test
     void aForeignRouterWithTheSameIdHoldsNobodyBack() {
-        one.apply(EngineSpec.of(List.of(
-                        spec().priority(200).v3(TENTH).addresses("10.77.0.99").build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(200)
+                                .v3(TENTH)
+                                .addresses("10.77.0.99")
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
+        Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
         awaitState(two, VrrpState.MASTER);
         assertThat(status(one).state()).isEqualTo(VrrpState.MASTER);
         assertThat(status(two).rejected()).containsOnlyKeys(RejectReason.FOREIGN_ROUTER);
@@ -282,13 +289,12 @@ class OwnAddressesOnHostsTest extends TwoEngines {
 
     @Test
     void aMasterWhoseAdvertsDoNotLeaveItsHostGivesWayToOneThatIsHeard() {
-        one.apply(EngineSpec.of(List.of(spec().priority(200).v3(TENTH).build())))
-                .join();
+        Engines.apply(one, List.of(spec().priority(200).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "nft add table ip filter");
         net.on(11, "nft add chain ip filter out { type filter hook output priority 0 ; }");
         net.on(11, "nft add rule ip filter out ip protocol 112 drop");
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
+        Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
         awaitState(two, VrrpState.MASTER);
         awaitState(one, VrrpState.BACKUP);
         assertThat(net.hasAddress(11, VIP)).isFalse();
@@ -302,10 +308,9 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         net.on(12, "ip -6 addr flush dev eth0 scope link");
         net.on(12, "ip addr add fe80::a/64 dev eth0 nodad");
         net.on(11, "ip addr add fe80::a/64 dev eth1 nodad");
-        two.apply(EngineSpec.of(List.of(spec().priority(200).ipv6(TENTH).build())))
-                .join();
+        Engines.apply(two, List.of(spec().priority(200).ipv6(TENTH).build())).join();
         awaitState(two, VrrpState.MASTER);
-        one.apply(EngineSpec.of(List.of(spec().ipv6(TENTH).build()))).join();
+        Engines.apply(one, List.of(spec().ipv6(TENTH).build())).join();
         await().atMost(Duration.ofSeconds(3)).until(() -> status(one).advertsReceived() > 5);
         assertThat(status(one).state()).isEqualTo(VrrpState.BACKUP);
     }

@@ -4,7 +4,6 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.util.List;
@@ -28,21 +27,23 @@ class RoutingOnHostsTest extends TwoEngines {
     @Test
     void theKernelHasEachRouteAsItIsWritten() {
         net.enableIpv6(11);
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
-                        .excluded("fd00:77::100/64")
-                        .routes(
-                                "default via 10.77.0.1 src 10.77.0.100 table 100",
-                                "10.80.0.0/16 via 10.77.0.1 dev eth0 metric 5 mtu 1400 advmss 1300",
-                                "10.81.0.0/16 dev eth0 table 100000 scope link",
-                                "10.82.0.0/16 via 10.99.0.1 dev eth0 onlink",
-                                "blackhole 10.83.0.0/16",
-                                "unreachable 10.84.0.0/16 table 100",
-                                "prohibit 10.85.0.0/16",
-                                "throw 10.86.0.0/16 table 100",
-                                "fd00:80::/64 via fd00:77::1 src fd00:77::100 metric 7",
-                                "default via fd00:77::1 table 100",
-                                "blackhole fd00:83::/64")
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .excluded("fd00:77::100/64")
+                                .routes(
+                                        "default via 10.77.0.1 src 10.77.0.100 table 100",
+                                        "10.80.0.0/16 via 10.77.0.1 dev eth0 metric 5 mtu 1400 advmss 1300",
+                                        "10.81.0.0/16 dev eth0 table 100000 scope link",
+                                        "10.82.0.0/16 via 10.99.0.1 dev eth0 onlink",
+                                        "blackhole 10.83.0.0/16",
+                                        "unreachable 10.84.0.0/16 table 100",
+                                        "prohibit 10.85.0.0/16",
+                                        "throw 10.86.0.0/16 table 100",
+                                        "fd00:80::/64 via fd00:77::1 src fd00:77::100 metric 7",
+                                        "default via fd00:77::1 table 100",
+                                        "blackhole fd00:83::/64")
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(first.troubles).isEmpty();
@@ -66,12 +67,14 @@ class RoutingOnHostsTest extends TwoEngines {
     @Test
     void aMultipathRouteHasAllItsNextHops() {
         net.enableIpv6(11);
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
-                        .routes(
-                                "10.80.0.0/16 metric 5 nexthop via 10.77.0.1 weight 256 nexthop via 10.99.0.1 dev eth0 onlink",
-                                "fd00:80::/64 nexthop via fd00:77::1 nexthop via fd00:77::2 dev eth0 weight 2",
-                                "blackhole 10.83.0.0/16")
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .routes(
+                                        "10.80.0.0/16 metric 5 nexthop via 10.77.0.1 weight 256 nexthop via 10.99.0.1 dev eth0 onlink",
+                                        "fd00:80::/64 nexthop via fd00:77::1 nexthop via fd00:77::2 dev eth0 weight 2",
+                                        "blackhole 10.83.0.0/16")
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         // The next check puts this one back, and must leave the others alone.
@@ -90,15 +93,17 @@ class RoutingOnHostsTest extends TwoEngines {
     void theKernelHasEachRuleAsItIsWritten() {
         net.enableIpv6(11);
         String before = rules(11);
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
-                        .rules(
-                                "from 10.77.0.100 table 100",
-                                "to 10.80.0.0/16 table 100000 priority 1001",
-                                "fwmark 0x18/0xc iif eth0 oif lo table main priority 1002",
-                                "from 10.90.0.0/16 blackhole priority 1003",
-                                "from 10.91.0.0/16 unreachable priority 1004",
-                                "from fd00:77::100 prohibit priority 1005")
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .rules(
+                                        "from 10.77.0.100 table 100",
+                                        "to 10.80.0.0/16 table 100000 priority 1001",
+                                        "fwmark 0x18/0xc iif eth0 oif lo table main priority 1002",
+                                        "from 10.90.0.0/16 blackhole priority 1003",
+                                        "from 10.91.0.0/16 unreachable priority 1004",
+                                        "from fd00:77::100 prohibit priority 1005")
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(first.troubles).isEmpty();
@@ -121,8 +126,8 @@ class RoutingOnHostsTest extends TwoEngines {
 
     @Test
     void theyMoveWithTheRole() {
-        one.apply(EngineSpec.of(List.of(routed().priority(200).build()))).join();
-        two.apply(EngineSpec.of(List.of(routed().build()))).join();
+        Engines.apply(one, List.of(routed().priority(200).build())).join();
+        Engines.apply(two, List.of(routed().build())).join();
         awaitState(one, VrrpState.MASTER);
         assertThat(routes(11)).contains("table 100", "blackhole");
         assertThat(routes(12)).isBlank();
@@ -138,7 +143,7 @@ class RoutingOnHostsTest extends TwoEngines {
 
     @Test
     void whatSomebodyRemovesIsPutBack() {
-        one.apply(EngineSpec.of(List.of(routed().build()))).join();
+        Engines.apply(one, List.of(routed().build())).join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "ip route flush table 100");
         net.on(11, "ip rule del priority 1000");
@@ -155,8 +160,9 @@ class RoutingOnHostsTest extends TwoEngines {
     @Test
     void theRoutesOfAnotherArePreferredNoLongerAndStay() {
         net.on(11, "ip route add default via 10.77.0.2 dev eth0");
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH).routes("default via 10.77.0.1").build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH).routes("default via 10.77.0.1").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(net.on(11, "ip route get 10.200.0.1")).contains("via 10.77.0.1 ");
@@ -166,9 +172,11 @@ class RoutingOnHostsTest extends TwoEngines {
 
     @Test
     void whatCanNotBeAddedIsToldAndTriedAgain() {
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
-                        .routes("10.80.0.0/16 via 10.78.0.1", "10.81.0.0/16 dev eth1")
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .routes("10.80.0.0/16 via 10.78.0.1", "10.81.0.0/16 dev eth1")
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(first.troubles)
@@ -183,11 +191,13 @@ class RoutingOnHostsTest extends TwoEngines {
 
     @Test
     void aReloadAddsAndRemovesWhatIsDifferent() {
-        one.apply(EngineSpec.of(List.of(routed().build()))).join();
+        Engines.apply(one, List.of(routed().build())).join();
         awaitState(one, VrrpState.MASTER);
-        one.apply(EngineSpec.of(List.of(routed().routes("blackhole 10.83.0.0/16", "blackhole 10.84.0.0/16")
-                        .rules()
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(routed().routes("blackhole 10.83.0.0/16", "blackhole 10.84.0.0/16")
+                                .rules()
+                                .build()))
                 .join();
         assertThat(routes(11)).contains("10.83.0.0/16", "10.84.0.0/16").doesNotContain("table 100");
         assertThat(rules(11)).doesNotContain("10.77.0.100");
@@ -212,7 +222,7 @@ class RoutingOnHostsTest extends TwoEngines {
         net.on(12, "ip rule add from 10.77.0.100 table 100 protocol 112");
         net.on(12, "ip -6 rule add from fd00::1 table 100 protocol 112");
         net.on(12, "ip rule add from 10.77.0.99 table 100");
-        two.apply(EngineSpec.of(List.of(spec().build()))).join();
+        Engines.apply(two, List.of(spec().build())).join();
         assertThat(routes(12)).isBlank();
         assertThat(rules(12)).doesNotContain("proto 112").contains("from 10.77.0.99");
         assertThat(net.on(12, "ip route show")).contains("10.85.0.0/16");
@@ -223,26 +233,29 @@ class RoutingOnHostsTest extends TwoEngines {
         String setting = "cat /proc/sys/net/ipv4/conf/eth0/promote_secondaries";
         net.on(11, "sysctl -qw net.ipv4.conf.eth0.promote_secondaries=0");
         // Of one subnet: the first one's removal would take the others with it.
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
-                        .addresses("10.79.0.1/24", "10.79.0.2/24")
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .addresses("10.79.0.1/24", "10.79.0.2/24")
+                                .build()))
                 .join();
         assertThat(net.on(11, setting).strip()).isEqualTo("1");
         awaitState(one, VrrpState.MASTER);
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH).addresses("10.79.0.2/24").build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).addresses("10.79.0.2/24").build()))
                 .join();
         assertThat(net.hasAddress(11, "10.79.0.2")).isTrue();
         assertThat(first.troubles).isEmpty();
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
-                        .addresses("10.79.0.2/24")
-                        .leaveSecondaries()
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .addresses("10.79.0.2/24")
+                                .leaveSecondaries()
+                                .build()))
                 .join();
         assertThat(net.on(11, setting).strip()).isEqualTo("0");
 
         net.on(12, "sysctl -qw net.ipv4.conf.eth0.promote_secondaries=1");
-        two.apply(EngineSpec.of(List.of(spec().build()))).join();
+        Engines.apply(two, List.of(spec().build())).join();
         two.stop().join();
         assertThat(net.on(12, setting).strip()).isEqualTo("1");
     }

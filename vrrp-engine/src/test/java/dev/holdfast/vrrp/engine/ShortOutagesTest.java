@@ -10,6 +10,7 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -20,13 +21,13 @@ class ShortOutagesTest extends TwoEngines {
         await().until(() -> first.links.contains("eth0 UP"));
         first.links.clear();
         LinkDelay delay = new LinkDelay(Duration.ofMinutes(1), Duration.ofSeconds(3));
-        one.apply(new EngineSpec(List.of(spec.build()), List.of(), Duration.ZERO, Map.of("eth0", delay)))
+        one.apply(new EngineSpec(List.of(spec.build()), List.of(), Duration.ZERO, Map.of("eth0", delay)), Set.of())
                 .join();
     }
 
     @Test
     void aPortThatForwardsLateDoesNotMoveTheAddress() {
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
+        Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
         awaitState(two, VrrpState.MASTER);
         startWithDelays(spec().v3(TENTH).priority(150).noPreempt());
         net.on(11, "ip link set eth0 down");
@@ -58,12 +59,16 @@ class ShortOutagesTest extends TwoEngines {
 
     @Test
     void theMasterThatOutlastsASplitIsTold() {
-        one.apply(EngineSpec.of(List.of(
-                        spec().v3(TENTH).priority(150).unicast("10.77.0.12").build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .priority(150)
+                                .unicast("10.77.0.12")
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         net.cut(12, true);
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).unicast("10.77.0.11").build())))
+        Engines.apply(two, List.of(spec().v3(TENTH).unicast("10.77.0.11").build()))
                 .join();
         awaitState(two, VrrpState.MASTER);
         net.cut(12, false);

@@ -38,14 +38,14 @@ class SpecCheckTest {
     @MethodSource("wrong")
     void namesWhatIsWrong(List<SpecBuilder> specs, String message) {
         assertThatThrownBy(() -> SpecCheck.check(
-                        EngineSpec.of(specs.stream().map(SpecBuilder::build).toList())))
+                        Engines.specOf(specs.stream().map(SpecBuilder::build).toList())))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(message);
     }
 
     @Test
     void namesEverythingAtOnce() {
-        assertThatThrownBy(() -> SpecCheck.check(EngineSpec.of(List.of(
+        assertThatThrownBy(() -> SpecCheck.check(Engines.specOf(List.of(
                         spec().vrid(0).build(), spec().vrid(300).name("b").build()))))
                 .hasMessageContaining("VI_1")
                 .hasMessageContaining("b: ");
@@ -76,7 +76,7 @@ class SpecCheckTest {
 
     @Test
     void acceptsOneRouterIdOnTwoInterfacesAndExcludedAddressesOfTheOtherFamily() {
-        assertThatCode(() -> SpecCheck.check(EngineSpec.of(List.of(
+        assertThatCode(() -> SpecCheck.check(Engines.specOf(List.of(
                         spec().excluded("fd00::70/64").build(),
                         spec().name("b").on("eth1").build()))))
                 .doesNotThrowAnyException();

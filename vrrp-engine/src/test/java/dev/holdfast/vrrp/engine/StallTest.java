@@ -4,7 +4,6 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -48,12 +47,10 @@ class StallTest extends TwoEngines {
 
     @Test
     void aMasterThatSleptGivesUpTheAddressBeforeItSaysAWord() {
-        one.apply(EngineSpec.of(
-                        List.of(spec().priority(200).noPreempt().v3(TENTH).build())))
+        Engines.apply(one, List.of(spec().priority(200).noPreempt().v3(TENTH).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(
-                        List.of(spec().priority(100).noPreempt().v3(TENTH).build())))
+        Engines.apply(two, List.of(spec().priority(100).noPreempt().v3(TENTH).build()))
                 .join();
         await().until(() -> status(two).advertsReceived() > 0);
 
@@ -73,11 +70,9 @@ class StallTest extends TwoEngines {
 
     @Test
     void aBackupThatSleptHearsTheMasterBeforeItJudges() {
-        one.apply(EngineSpec.of(List.of(spec().priority(200).v3(TENTH).build())))
-                .join();
+        Engines.apply(one, List.of(spec().priority(200).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(List.of(spec().priority(100).v3(TENTH).build())))
-                .join();
+        Engines.apply(two, List.of(spec().priority(100).v3(TENTH).build())).join();
         await().until(() -> status(two).advertsReceived() > 0);
         long sent = status(one).advertsSent();
         stallUntil(two, () -> status(one).advertsSent() > sent + 8);
@@ -87,9 +82,11 @@ class StallTest extends TwoEngines {
 
     @Test
     void anAddressThatExpiredInAShortStallIsPutBackAndItIsSaidWhy() {
-        one.apply(EngineSpec.of(List.of(spec().v3(Duration.ofSeconds(1))
-                        .vipLifetime(Duration.ofSeconds(1))
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(Duration.ofSeconds(1))
+                                .vipLifetime(Duration.ofSeconds(1))
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         stallUntil(one, () -> !net.hasAddress(11, VIP));
@@ -104,8 +101,7 @@ class StallTest extends TwoEngines {
         one.close();
         Process stopped = EngineProcess.start(net, 11, log, 200, 100);
         await().until(() -> net.hasAddress(11, VIP));
-        two.apply(EngineSpec.of(List.of(spec().priority(100).v3(TENTH).build())))
-                .join();
+        Engines.apply(two, List.of(spec().priority(100).v3(TENTH).build())).join();
         await().until(() -> status(two).advertsReceived() > 0);
         TestNet.run("kill -STOP " + stopped.pid());
         awaitState(two, VrrpState.MASTER);

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -23,12 +24,13 @@ class StartUpDelayTest extends TwoEngines {
 
     @Test
     void evenAnOwnerOnlyListensAndSaysUntilWhen() {
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
+        Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
         awaitState(two, VrrpState.MASTER);
         Duration delay = Duration.ofHours(1);
         Instant start = Instant.now();
 
-        one.apply(delayed(delay, spec().priority(255).v3(TENTH).build())).join();
+        one.apply(delayed(delay, spec().priority(255).v3(TENTH).build()), Set.of())
+                .join();
 
         assertThat(one.engineStatus().join().startsAt().orElseThrow())
                 .isBetween(
@@ -42,7 +44,7 @@ class StartUpDelayTest extends TwoEngines {
     @Test
     void itStartsWhenTheDelayIsOver() {
         long start = System.nanoTime();
-        one.apply(delayed(Duration.ofSeconds(1), spec().priority(255).v3(TENTH).build()))
+        one.apply(delayed(Duration.ofSeconds(1), spec().priority(255).v3(TENTH).build()), Set.of())
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(first.enteredAt.get(VrrpState.MASTER) - start)
@@ -53,14 +55,14 @@ class StartUpDelayTest extends TwoEngines {
     @Test
     void aReloadCanEndTheDelayAndLaterInstancesStartAtOnce() {
         InstanceSpec owner = spec().priority(255).v3(TENTH).build();
-        one.apply(delayed(Duration.ofHours(1), owner)).join();
+        one.apply(delayed(Duration.ofHours(1), owner), Set.of()).join();
         assertThat(status(one).state()).isEqualTo(VrrpState.INIT);
-        one.apply(delayed(Duration.ZERO, owner)).join();
+        one.apply(delayed(Duration.ZERO, owner), Set.of()).join();
         assertThat(status(one).state()).isEqualTo(VrrpState.MASTER);
 
         InstanceSpec later =
                 spec().name("b").vrid(52).addresses("10.77.0.101").priority(255).build();
-        one.apply(delayed(Duration.ofHours(1), owner, later)).join();
+        one.apply(delayed(Duration.ofHours(1), owner, later), Set.of()).join();
         assertThat(one.status().join())
                 .allSatisfy(status -> assertThat(status.state()).isEqualTo(VrrpState.MASTER));
     }

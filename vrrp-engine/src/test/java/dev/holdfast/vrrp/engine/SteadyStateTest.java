@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.management.ThreadMXBean;
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -58,9 +57,9 @@ class SteadyStateTest extends TwoEngines {
 
     @Test
     void thousandsOfAdvertsLeaveNothingToTheCollector() {
-        one.apply(EngineSpec.of(instances(200))).join();
+        Engines.apply(one, instances(200)).join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(instances(100))).join();
+        Engines.apply(two, instances(100)).join();
         awaitState(two, VrrpState.BACKUP);
         long sender = threadOf(one);
         long receiver = threadOf(two);

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,9 +52,9 @@ class SyncGroupOnHostsTest extends TwoEngines {
     }
 
     private void electFirst() {
-        one.apply(grouped(outer(200), inner(200))).join();
+        one.apply(grouped(outer(200), inner(200)), Set.of()).join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(grouped(outer(100), inner(100))).join();
+        two.apply(grouped(outer(100), inner(100)), Set.of()).join();
         awaitState(two, VrrpState.BACKUP);
     }
 
@@ -173,8 +174,8 @@ class SyncGroupOnHostsTest extends TwoEngines {
         electFirst();
         int before = first.transitions.size();
 
-        one.apply(grouped(outer(200), inner(200), third(200))).join();
-        two.apply(grouped(outer(100), inner(100), third(100))).join();
+        one.apply(grouped(outer(200), inner(200), third(200)), Set.of()).join();
+        two.apply(grouped(outer(100), inner(100), third(100)), Set.of()).join();
         await().until(() -> net.hasAddress(11, "10.77.0.103"));
         assertThat(holdsBoth(11)).isTrue();
         assertThat(first.transitions.subList(before, first.transitions.size()))
@@ -182,7 +183,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
                 .containsOnly("third");
 
         int grown = first.transitions.size();
-        one.apply(grouped(outer(200), inner(200))).join();
+        one.apply(grouped(outer(200), inner(200)), Set.of()).join();
         assertThat(net.hasAddress(11, "10.77.0.103")).isFalse();
         assertThat(holdsBoth(11)).isTrue();
         assertThat(first.transitions.subList(grown, first.transitions.size()))
@@ -191,7 +192,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
         assertThat(groupState(one)).isEqualTo(VrrpState.MASTER);
 
         // The old members still are one.
-        two.apply(grouped(outer(100), inner(100))).join();
+        two.apply(grouped(outer(100), inner(100)), Set.of()).join();
         net.secondCarrier(11, false);
         awaitState(two, VrrpState.MASTER);
         await().until(() -> holdsNone(11));
@@ -202,8 +203,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
         electFirst();
         net.secondCarrier(11, false);
         awaitState(one, VrrpState.FAULT);
-        one.apply(EngineSpec.of(List.of(outer(200).build(), inner(200).build())))
-                .join();
+        Engines.apply(one, List.of(outer(200).build(), inner(200).build())).join();
         await().until(() -> one.status().join().getFirst().state() == VrrpState.MASTER);
         assertThat(one.status().join().getLast().state()).isEqualTo(VrrpState.FAULT);
         assertThat(first.groups.getLast()).isEqualTo("G1 INIT");
@@ -212,11 +212,10 @@ class SyncGroupOnHostsTest extends TwoEngines {
 
     @Test
     void aReloadThatFormsAGroupOfMastersDropsNothing() {
-        one.apply(EngineSpec.of(List.of(outer(200).build(), inner(200).build())))
-                .join();
+        Engines.apply(one, List.of(outer(200).build(), inner(200).build())).join();
         awaitState(one, VrrpState.MASTER);
         int before = first.transitions.size();
-        one.apply(grouped(outer(200), inner(200))).join();
+        one.apply(grouped(outer(200), inner(200)), Set.of()).join();
         assertThat(first.transitions).hasSize(before);
         assertThat(holdsBoth(11)).isTrue();
         assertThat(first.groups).containsExactly("G1 MASTER");

@@ -4,7 +4,6 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.RivalPolicy;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -34,17 +33,21 @@ class TransportOnHostsTest extends TwoEngines {
 
     @Test
     void twoInstancesWithDifferentGroupsShareAnInterface() {
-        one.apply(EngineSpec.of(List.of(
-                        spec().priority(200).v3(TENTH).build(),
-                        other(spec())
-                                .priority(200)
-                                .v3(TENTH)
-                                .group("224.0.0.99")
-                                .build())))
+        Engines.apply(
+                        one,
+                        List.of(
+                                spec().priority(200).v3(TENTH).build(),
+                                other(spec())
+                                        .priority(200)
+                                        .v3(TENTH)
+                                        .group("224.0.0.99")
+                                        .build()))
                 .join();
-        two.apply(EngineSpec.of(List.of(
-                        spec().v3(TENTH).build(),
-                        other(spec()).v3(TENTH).group("224.0.0.99").build())))
+        Engines.apply(
+                        two,
+                        List.of(
+                                spec().v3(TENTH).build(),
+                                other(spec()).v3(TENTH).group("224.0.0.99").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         await().untilAsserted(() -> assertThat(two.status().join())
@@ -53,9 +56,11 @@ class TransportOnHostsTest extends TwoEngines {
         assertThat(net.on(12, "ip -4 maddr show dev eth0")).contains("224.0.0.18", "224.0.0.99");
 
         // Whoever goes to another group leaves the one that nobody here needs any more.
-        two.apply(EngineSpec.of(List.of(
-                        spec().v3(TENTH).build(),
-                        other(spec()).v3(TENTH).group("224.0.0.98").build())))
+        Engines.apply(
+                        two,
+                        List.of(
+                                spec().v3(TENTH).build(),
+                                other(spec()).v3(TENTH).group("224.0.0.98").build()))
                 .join();
         assertThat(net.on(12, "ip -4 maddr show dev eth0"))
                 .contains("224.0.0.18", "224.0.0.98")
@@ -66,12 +71,18 @@ class TransportOnHostsTest extends TwoEngines {
 
     @Test
     void whatIsForAnotherGroupIsRefusedThoughThisHostHearsIt() {
-        one.apply(EngineSpec.of(List.of(
-                        spec().priority(255).v3(TENTH).group("224.0.0.99").build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(255)
+                                .v3(TENTH)
+                                .group("224.0.0.99")
+                                .build()))
                 .join();
-        two.apply(EngineSpec.of(List.of(
-                        spec().v3(TENTH).build(),
-                        other(spec()).v3(TENTH).group("224.0.0.99").build())))
+        Engines.apply(
+                        two,
+                        List.of(
+                                spec().v3(TENTH).build(),
+                                other(spec()).v3(TENTH).group("224.0.0.99").build()))
                 .join();
         await().untilAsserted(() -> assertThat(status(two).rejected().getOrDefault(RejectReason.DESTINATION, 0L))
                 .isPositive());
@@ -80,10 +91,14 @@ class TransportOnHostsTest extends TwoEngines {
 
     @Test
     void ipv6HasItsOwnGroupToo() {
-        one.apply(EngineSpec.of(List.of(
-                        spec().ipv6(TENTH).priority(200).group("ff02::99").build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().ipv6(TENTH)
+                                .priority(200)
+                                .group("ff02::99")
+                                .build()))
                 .join();
-        two.apply(EngineSpec.of(List.of(spec().ipv6(TENTH).group("ff02::99").build())))
+        Engines.apply(two, List.of(spec().ipv6(TENTH).group("ff02::99").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         await().untilAsserted(() -> assertThat(status(two).advertsReceived()).isGreaterThan(3));
@@ -102,22 +117,26 @@ class TransportOnHostsTest extends TwoEngines {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void unicastIsSentWithTheConfiguredTtlAndJudgedByThePeersRange(boolean ipv6) {
-        one.apply(EngineSpec.of(List.of(base(ipv6)
-                        .priority(200)
-                        .unicast(host(ipv6, 12), 64, 255, 255)
-                        .source(host(ipv6, 11))
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(base(ipv6)
+                                .priority(200)
+                                .unicast(host(ipv6, 12), 64, 255, 255)
+                                .source(host(ipv6, 11))
+                                .build()))
                 .join();
         SpecBuilder receiver = base(ipv6).unicast(host(ipv6, 11), 255, 64, 64).source(host(ipv6, 12));
-        two.apply(EngineSpec.of(List.of(receiver.build()))).join();
+        Engines.apply(two, List.of(receiver.build())).join();
         awaitState(one, VrrpState.MASTER);
         await().untilAsserted(() -> assertThat(status(two).advertsReceived()).isGreaterThan(3));
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
         assertThat(status(two).rejected()).isEmpty();
 
-        two.apply(EngineSpec.of(List.of(receiver.unicast(host(ipv6, 11), 255, 65, 255)
-                        .source(host(ipv6, 12))
-                        .build())))
+        Engines.apply(
+                        two,
+                        List.of(receiver.unicast(host(ipv6, 11), 255, 65, 255)
+                                .source(host(ipv6, 12))
+                                .build()))
                 .join();
         awaitState(two, VrrpState.MASTER);
         assertThat(status(two).rejected()).containsOnlyKeys(RejectReason.TTL);
@@ -129,19 +148,23 @@ class TransportOnHostsTest extends TwoEngines {
         // The MASTER asks once for the absent host, and not again during the test.
         net.on(12, "sysctl -qw net.ipv4.neigh.eth0.retrans_time_ms=60000 net.ipv6.neigh.eth0.retrans_time_ms=60000");
         net.cut(11, true);
-        two.apply(EngineSpec.of(List.of(base(ipv6)
-                        .unicast(host(ipv6, 11))
-                        .source(host(ipv6, 12))
-                        .build())))
+        Engines.apply(
+                        two,
+                        List.of(base(ipv6)
+                                .unicast(host(ipv6, 11))
+                                .source(host(ipv6, 12))
+                                .build()))
                 .join();
         await().until(() -> status(two).advertsSent() > 1);
         net.cut(11, false);
-        one.apply(EngineSpec.of(List.of(base(ipv6)
-                        .priority(150)
-                        .noPreempt()
-                        .unicast(host(ipv6, 12))
-                        .source(host(ipv6, 11))
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(base(ipv6)
+                                .priority(150)
+                                .noPreempt()
+                                .unicast(host(ipv6, 12))
+                                .source(host(ipv6, 11))
+                                .build()))
                 .join();
         awaitAdvertsAsBackup();
 
@@ -162,14 +185,16 @@ class TransportOnHostsTest extends TwoEngines {
 
     @Test
     void deadPeersDoNotHoldUpAdvertsToTheLiving() {
-        one.apply(EngineSpec.of(IntStream.rangeClosed(1, 20)
-                        .mapToObj(id -> base(false)
-                                .name("V" + id)
-                                .vrid(id)
-                                .addresses("10.77.0." + (100 + id) + "/24")
-                                .unicast("10.77.0.21", "10.77.0.22", "10.77.0.23", "10.77.0.12")
-                                .build())
-                        .toList()))
+        Engines.apply(
+                        one,
+                        IntStream.rangeClosed(1, 20)
+                                .mapToObj(id -> base(false)
+                                        .name("V" + id)
+                                        .vrid(id)
+                                        .addresses("10.77.0." + (100 + id) + "/24")
+                                        .unicast("10.77.0.21", "10.77.0.22", "10.77.0.23", "10.77.0.12")
+                                        .build())
+                                .toList())
                 .join();
         await().until(() -> status(one).advertsSent() > 25 || !first.troubles.isEmpty());
         assertThat(first.troubles).isEmpty();
@@ -177,9 +202,10 @@ class TransportOnHostsTest extends TwoEngines {
 
     @Test
     void aUnicastMasterHandsOverToAHostThatSendsByMulticast() {
-        two.apply(EngineSpec.of(List.of(base(false).priority(254).build()))).join();
-        one.apply(EngineSpec.of(
-                        List.of(base(false).priority(255).unicast("10.77.0.12").build())))
+        Engines.apply(two, List.of(base(false).priority(254).build())).join();
+        Engines.apply(
+                        one,
+                        List.of(base(false).priority(255).unicast("10.77.0.12").build()))
                 .join();
         await().until(() -> status(two).advertsReceived() > 1);
         assertThat(one.handOver(Optional.empty()).join())
@@ -192,11 +218,16 @@ class TransportOnHostsTest extends TwoEngines {
 
     @Test
     void aUnicastInstanceIgnoresOtherRoutersInTheGroup() {
-        two.apply(EngineSpec.of(List.of(
-                        base(false).priority(255).addresses("10.77.0.99/24").build())))
+        Engines.apply(
+                        two,
+                        List.of(base(false)
+                                .priority(255)
+                                .addresses("10.77.0.99/24")
+                                .build()))
                 .join();
-        one.apply(EngineSpec.of(
-                        List.of(base(false).unicast("10.77.0.13").hearingAll().build())))
+        Engines.apply(
+                        one,
+                        List.of(base(false).unicast("10.77.0.13").hearingAll().build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(status(one).rejected()).isEmpty();
@@ -205,7 +236,7 @@ class TransportOnHostsTest extends TwoEngines {
     @Test
     void aReflectedAdvertRaisesNoAlarm() {
         net.reflect(11);
-        one.apply(EngineSpec.of(List.of(base(true).build()))).join();
+        Engines.apply(one, List.of(base(true).build())).join();
         await().until(() -> status(one).advertsSent() > 3);
         assertThat(status(one).rejected()).isEmpty();
     }
@@ -213,26 +244,32 @@ class TransportOnHostsTest extends TwoEngines {
     @Test
     void aSourceOfMulticastMayBeAnyAddressOfThisHost() {
         net.on(11, "ip addr add 10.77.0.51/24 dev eth0");
-        one.apply(EngineSpec.of(List.of(
-                        spec().priority(255).v3(TENTH).source("10.77.0.51").build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(255)
+                                .v3(TENTH)
+                                .source("10.77.0.51")
+                                .build()))
                 .join();
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
+        Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
         await().untilAsserted(() -> assertThat(status(two).masterAddress()).hasToString("Optional[10.77.0.51]"));
     }
 
     @Test
     void strictRefusesAnAdvertWithOtherAddressesAndTheUsualOnlyTellsOfIt() {
-        one.apply(EngineSpec.of(List.of(spec().priority(200)
-                        .v3(TENTH)
-                        .addresses("10.77.0.99", "10.77.0.100")
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(200)
+                                .v3(TENTH)
+                                .addresses("10.77.0.99", "10.77.0.100")
+                                .build()))
                 .join();
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
+        Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         await().untilAsserted(() -> assertThat(second.troubles).hasSize(1));
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
 
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).checks(true, false).build())))
+        Engines.apply(two, List.of(spec().v3(TENTH).checks(true, false).build()))
                 .join();
         awaitState(two, VrrpState.MASTER);
         assertThat(status(two).rejected()).containsOnlyKeys(RejectReason.ADDRESS_LIST);
@@ -241,14 +278,15 @@ class TransportOnHostsTest extends TwoEngines {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aMasterGivesWayWithALastWordOrWithout(boolean lastWord) {
-        one.apply(EngineSpec.of(List.of(spec().priority(255)
-                        .v3(SLOW)
-                        .rivals(new RivalPolicy(false, lastWord))
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(255)
+                                .v3(SLOW)
+                                .rivals(new RivalPolicy(false, lastWord))
+                                .build()))
                 .join();
         // As an owner too; its address is the higher one.
-        two.apply(EngineSpec.of(List.of(spec().priority(255).v3(TENTH).build())))
-                .join();
+        Engines.apply(two, List.of(spec().priority(255).v3(TENTH).build())).join();
         awaitState(one, VrrpState.BACKUP);
         assertThat(status(one).advertsSent()).isEqualTo(lastWord ? 2 : 1);
     }
@@ -256,13 +294,14 @@ class TransportOnHostsTest extends TwoEngines {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aMasterAnswersALosingRivalAtOnceOrKeepsSilent(boolean silent) {
-        two.apply(EngineSpec.of(List.of(spec().priority(255)
-                        .v3(SLOW)
-                        .rivals(new RivalPolicy(silent, true))
-                        .build())))
+        Engines.apply(
+                        two,
+                        List.of(spec().priority(255)
+                                .v3(SLOW)
+                                .rivals(new RivalPolicy(silent, true))
+                                .build()))
                 .join();
-        one.apply(EngineSpec.of(List.of(spec().priority(255).v3(TENTH).build())))
-                .join();
+        Engines.apply(one, List.of(spec().priority(255).v3(TENTH).build())).join();
         if (silent) {
             await().untilAsserted(
                             () -> assertThat(status(two).advertsReceived()).isGreaterThan(5));

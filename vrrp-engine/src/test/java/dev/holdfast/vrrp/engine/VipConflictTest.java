@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.VipConflict;
@@ -73,7 +72,7 @@ class VipConflictTest {
     }
 
     private void startFirst(Side side) {
-        one.apply(EngineSpec.of(List.of(side.spec(100)))).join();
+        Engines.apply(one, List.of(side.spec(100))).join();
         awaitMaster(one);
     }
 
@@ -129,7 +128,7 @@ class VipConflictTest {
         }
         startFirst(side);
         try (VrrpEngine two = net.engine(12, second)) {
-            two.apply(EngineSpec.of(List.of(side.spec(90)))).join();
+            Engines.apply(two, List.of(side.spec(90))).join();
             awaitMaster(two);
             await().until(() -> !first.conflicts.isEmpty() && !second.conflicts.isEmpty());
             assertThat(first.conflicts).containsExactly(side.isHeldBy(SECOND_MAC));
@@ -152,7 +151,7 @@ class VipConflictTest {
         startFirst(side);
         RecordingListener second = new RecordingListener();
         try (VrrpEngine two = net.engine(12, second)) {
-            two.apply(EngineSpec.of(List.of(side.spec(200)))).join();
+            Engines.apply(two, List.of(side.spec(200))).join();
             awaitMaster(two);
             await().during(Duration.ofSeconds(4)).atMost(Duration.ofSeconds(10)).until(() -> first.conflicts.isEmpty());
             assertThat(second.conflicts).isEmpty();
@@ -161,8 +160,7 @@ class VipConflictTest {
 
     @Test
     void anExcludedAddressOfTheOtherFamilyIsWatchedToo() {
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH).excluded("fd00:77::200/64").build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).excluded("fd00:77::200/64").build()))
                 .join();
         awaitMaster(one);
         net.on(12, "ip addr add fd00:77::200/64 dev eth0 nodad");

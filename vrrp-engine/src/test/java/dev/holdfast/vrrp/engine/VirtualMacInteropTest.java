@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.io.IOException;
@@ -143,8 +142,7 @@ class VirtualMacInteropTest extends TwoEngines {
     void takesOverFromKeepalivedWithTheSameMac(Dialect dialect) throws IOException {
         Process keepalived = startKeepalived(dialect, 150);
         await().until(() -> holds(12, dialect));
-        one.apply(EngineSpec.of(
-                        List.of(dialect.ours().apply(spec().priority(100)).build())))
+        Engines.apply(one, List.of(dialect.ours().apply(spec().priority(100)).build()))
                 .join();
         await().until(() -> status(one).advertsReceived() > 2);
         assertThat(status(one).state()).isEqualTo(VrrpState.BACKUP);
@@ -171,8 +169,7 @@ class VirtualMacInteropTest extends TwoEngines {
     @ParameterizedTest
     @MethodSource("dialects")
     void keepalivedObeysAndTakesOverWithTheSameMac(Dialect dialect) throws IOException {
-        one.apply(EngineSpec.of(
-                        List.of(dialect.ours().apply(spec().priority(150)).build())))
+        Engines.apply(one, List.of(dialect.ours().apply(spec().priority(150)).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         startKeepalived(dialect, 100);
@@ -183,13 +180,12 @@ class VirtualMacInteropTest extends TwoEngines {
         Path neighbours = monitorNeighbours();
         ping(dialect);
 
-        one.apply(EngineSpec.of(List.of())).join();
+        Engines.apply(one, List.of()).join();
         await().until(() -> holds(12, dialect));
         ping(dialect);
         await().until(() -> net.whereIs(dialect.mac()) == 12);
 
-        one.apply(EngineSpec.of(
-                        List.of(dialect.ours().apply(spec().priority(150)).build())))
+        Engines.apply(one, List.of(dialect.ours().apply(spec().priority(150)).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         await().until(() -> !holds(12, dialect));

@@ -4,7 +4,6 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
@@ -95,9 +94,9 @@ class VirtualMacOnHostsTest extends TwoEngines {
     @ParameterizedTest
     @MethodSource("dialects")
     void theNeighboursEntryIsTheVirtualMacAndStaysAtAFailOver(Dialect dialect) throws IOException {
-        one.apply(EngineSpec.of(List.of(dialect.of(150)))).join();
+        Engines.apply(one, List.of(dialect.of(150))).join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(List.of(dialect.of(100)))).join();
+        Engines.apply(two, List.of(dialect.of(100))).join();
         awaitState(two, VrrpState.BACKUP);
         Process monitor = monitorNeighbours();
         ping(13, dialect.vip());
@@ -139,12 +138,12 @@ class VirtualMacOnHostsTest extends TwoEngines {
     @ParameterizedTest
     @MethodSource("dialects")
     void advertsCarryTheVirtualMacAndTheInterfacesOwnAddress(Dialect dialect) throws IOException {
-        two.apply(EngineSpec.of(List.of(dialect.of(100)))).join();
+        Engines.apply(two, List.of(dialect.of(100))).join();
         Path seen = folder.resolve("seen");
         Process sniffer = net.start(13, seen, "tcpdump", "-lneti", "eth0", "ether", "src", dialect.mac());
         await().until(() -> Files.readString(seen).contains("listening on"));
         awaitState(two, VrrpState.MASTER);
-        one.apply(EngineSpec.of(List.of(dialect.of(150)))).join();
+        Engines.apply(one, List.of(dialect.of(150))).join();
         awaitState(one, VrrpState.MASTER);
         awaitState(two, VrrpState.BACKUP);
         long heard = status(two).advertsReceived();
@@ -165,8 +164,11 @@ class VirtualMacOnHostsTest extends TwoEngines {
         Path seen = folder.resolve("seen");
         Process sniffer = net.start(13, seen, "tcpdump", "-lneti", "eth0", "ip", "proto", "112");
         await().until(() -> Files.readString(seen).contains("listening on"));
-        one.apply(EngineSpec.of(List.of(
-                        spec().v3(TENTH).virtualMac(VirtualMac.Transmit.BASE).build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .virtualMac(VirtualMac.Transmit.BASE)
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         ping(13, VIP);
@@ -179,23 +181,25 @@ class VirtualMacOnHostsTest extends TwoEngines {
     @Test
     void theLinkEndsWithTheInstanceAndTheInterfaceGetsItsSettingsBack() {
         net.on(11, "sysctl -qw net.ipv4.conf.eth0.arp_announce=1");
-        one.apply(EngineSpec.of(List.of(
-                        spec().v3(TENTH).virtualMac().build(),
-                        spec().name("VI_2")
-                                .vrid(52)
-                                .v3(TENTH)
-                                .addresses("10.77.0.101/24")
-                                .virtualMac()
-                                .build())))
+        Engines.apply(
+                        one,
+                        List.of(
+                                spec().v3(TENTH).virtualMac().build(),
+                                spec().name("VI_2")
+                                        .vrid(52)
+                                        .v3(TENTH)
+                                        .addresses("10.77.0.101/24")
+                                        .virtualMac()
+                                        .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(arp(11, "arp_ignore")).isEqualTo("1");
         assertThat(arp(11, "arp_announce")).isEqualTo("2");
         assertThat(net.on(11, "ip -4 route")).doesNotContain("vrrp.");
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).virtualMac().build()))).join();
+        Engines.apply(one, List.of(spec().v3(TENTH).virtualMac().build())).join();
         assertThat(hasLink(11, "vrrp.52")).isFalse();
         assertThat(arp(11, "arp_ignore")).isEqualTo("1");
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).build()))).join();
+        Engines.apply(one, List.of(spec().v3(TENTH).build())).join();
         assertThat(hasLink(11, "vrrp.51")).isFalse();
         assertThat(arp(11, "arp_ignore")).isEqualTo("0");
         assertThat(arp(11, "arp_announce")).isEqualTo("1");
@@ -212,15 +216,17 @@ class VirtualMacOnHostsTest extends TwoEngines {
         await().until(() -> !holds(11, "vrrp.51", VIP));
         assertThat(hasLink(11, "vrrp.51")).isTrue();
 
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH.multipliedBy(10))
-                        .priority(50)
-                        .virtualMac()
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH.multipliedBy(10))
+                                .priority(50)
+                                .virtualMac()
+                                .build()))
                 .join();
         assertThat(isUp(11, "vrrp.51")).isFalse();
         awaitState(one, VrrpState.MASTER);
         ping(13, VIP);
-        one.apply(EngineSpec.of(List.of())).join();
+        Engines.apply(one, List.of()).join();
         assertThat(hasLink(11, "vrrp.51")).isFalse();
         assertThat(arp(11, "arp_ignore")).isEqualTo("0");
         assertThat(arp(11, "arp_announce")).isEqualTo("0");
@@ -231,23 +237,22 @@ class VirtualMacOnHostsTest extends TwoEngines {
     void aStartThatWantsNoVirtualMacRemovesWhatAKilledAgentLeft() throws IOException {
         Process killed = EngineProcess.startWithVirtualMac(net, 11, folder.resolve("log"), 100, 200);
         await().until(() -> holds(11, "vrrp.51", VIP));
-        two.apply(EngineSpec.of(
-                        List.of(spec().priority(50).v3(TENTH).virtualMac().build())))
+        Engines.apply(two, List.of(spec().priority(50).v3(TENTH).virtualMac().build()))
                 .join();
         assertThat(hasLink(12, "vrrp.51")).isTrue();
         // An agent that lives keeps what it has.
-        one.apply(EngineSpec.of(List.of())).join();
+        Engines.apply(one, List.of()).join();
         assertThat(hasLink(11, "vrrp.51")).isTrue();
         killed.destroyForcibly();
         await().until(() -> !killed.isAlive());
-        one.apply(EngineSpec.of(List.of())).join();
+        Engines.apply(one, List.of()).join();
         assertThat(hasLink(11, "vrrp.51")).isFalse();
         assertThat(arp(11, "arp_ignore")).isEqualTo("0");
     }
 
     @Test
     void anInterfaceThatIsMadeAgainGetsItsVirtualMacAgain() {
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).virtualMac().build()))).join();
+        Engines.apply(one, List.of(spec().v3(TENTH).virtualMac().build())).join();
         awaitState(one, VrrpState.MASTER);
         net.unplug(11);
         awaitState(one, VrrpState.FAULT);
@@ -267,8 +272,9 @@ class VirtualMacOnHostsTest extends TwoEngines {
 
     @Test
     void aLinkThatSomebodyRemovesOrSetsDownIsPutBack() {
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH.multipliedBy(10)).virtualMac().build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH.multipliedBy(10)).virtualMac().build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "ip link del vrrp.51");
@@ -283,11 +289,10 @@ class VirtualMacOnHostsTest extends TwoEngines {
 
     @Test
     void aBackupsLinkThatSomebodySetsUpGoesDownAgain() {
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH).priority(200).virtualMac().build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).priority(200).virtualMac().build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).virtualMac().build()))).join();
+        Engines.apply(two, List.of(spec().v3(TENTH).virtualMac().build())).join();
         awaitState(two, VrrpState.BACKUP);
         net.on(12, "ip link set vrrp.51 up");
         await().until(() -> !isUp(12, "vrrp.51"));
@@ -296,11 +301,10 @@ class VirtualMacOnHostsTest extends TwoEngines {
 
     @Test
     void aHandOverEndsWhenTheSuccessorAnnouncesTheSameMac() {
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH).priority(200).virtualMac().build())))
+        Engines.apply(one, List.of(spec().v3(TENTH).priority(200).virtualMac().build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).virtualMac().build()))).join();
+        Engines.apply(two, List.of(spec().v3(TENTH).virtualMac().build())).join();
         await().until(() -> status(two).advertsReceived() > 0);
         ping(13, VIP);
         HandOverResult result = one.handOver(Optional.of("VI_1")).join().getFirst();
@@ -316,7 +320,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     @Test
     void aStrangersInterfaceOfThatNameIsLeftAloneAndIsAFault() {
         net.on(11, "ip link add vrrp.51 link eth0 type macvlan mode private");
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).virtualMac().build()))).join();
+        Engines.apply(one, List.of(spec().v3(TENTH).virtualMac().build())).join();
         awaitState(one, VrrpState.FAULT);
         assertThat(status(one).faults()).singleElement().asString().contains("vrrp.51", "ip link del vrrp.51");
         assertThat(net.on(11, "ip -d -o link show vrrp.51")).contains("mode private");
@@ -332,8 +336,8 @@ class VirtualMacOnHostsTest extends TwoEngines {
             net.on(host, "nft add chain ip t in { type filter hook input priority 0 ; }");
             net.on(host, "nft add rule ip t in ip protocol 112 drop");
         }
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH).virtualMac().build()))).join();
-        two.apply(EngineSpec.of(List.of(spec().v3(TENTH).virtualMac().build()))).join();
+        Engines.apply(one, List.of(spec().v3(TENTH).virtualMac().build())).join();
+        Engines.apply(two, List.of(spec().v3(TENTH).virtualMac().build())).join();
         awaitState(one, VrrpState.MASTER);
         awaitState(two, VrrpState.MASTER);
         await().until(() -> !first.conflicts.isEmpty() && !second.conflicts.isEmpty());
@@ -342,10 +346,12 @@ class VirtualMacOnHostsTest extends TwoEngines {
 
     @Test
     void addressesOfBothFamiliesShareTheLinkOfTheInstance() {
-        one.apply(EngineSpec.of(List.of(spec().v3(TENTH)
-                        .excluded("fd00:77::101/64", "10.78.0.1/24")
-                        .virtualMac()
-                        .build())))
+        Engines.apply(
+                        one,
+                        List.of(spec().v3(TENTH)
+                                .excluded("fd00:77::101/64", "10.78.0.1/24")
+                                .virtualMac()
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         ping(13, "fd00:77::101");
@@ -358,8 +364,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     /** As udev does on RHEL for every new link. */
     @Test
     void aStrictReversePathFilterIsMadeLooseAgain() {
-        one.apply(EngineSpec.of(
-                        List.of(spec().v3(TENTH.multipliedBy(3)).virtualMac().build())))
+        Engines.apply(one, List.of(spec().v3(TENTH.multipliedBy(3)).virtualMac().build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         String file = "/proc/sys/net/ipv4/conf/vrrp.51/rp_filter";

@@ -31,11 +31,6 @@ public record EngineSpec(
         return limited;
     }
 
-    /** Instances without groups or a start-up delay. */
-    public static EngineSpec of(List<InstanceSpec> instances) {
-        return new EngineSpec(instances, List.of(), Duration.ZERO, Map.of());
-    }
-
     /**
      * A sync group as configured: instances that are MASTER together or not at all; see
      * {@link dev.holdfast.vrrp.policy.SyncGroup}.
