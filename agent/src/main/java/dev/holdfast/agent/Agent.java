@@ -686,7 +686,8 @@ public final class Agent {
                 LogSetup.droppedLines(),
                 notifyFifo.droppedEvents(),
                 isHttpOpen(),
-                eventStreams.refusals(),
+                eventStreams.refusals().entrySet().stream()
+                        .collect(Collectors.toMap(count -> count.getKey().label(), Map.Entry::getValue)),
                 scheduler.failingTasks());
     }
 

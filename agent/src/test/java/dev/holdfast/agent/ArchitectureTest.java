@@ -7,8 +7,10 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
+import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.host.EnumDefaults;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import java.lang.foreign.Linker;
 import java.util.List;
@@ -104,7 +106,9 @@ class ArchitectureTest {
     void onlyGateEnforcesObservePolicy() {
         noClasses()
                 .that()
-                .doNotBelongToAnyOf(Gate.class, HealMode.class)
+
+                // The last two choose that policy in place of an unknown one.
+                .doNotBelongToAnyOf(Gate.class, HealMode.class, EffectiveSettings.class, EnumDefaults.class)
                 .and()
                 .doNotHaveSimpleName("NextStepText")
                 .should()

@@ -2,8 +2,12 @@ package dev.holdfast.config;
 
 import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
+import java.net.InetAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The {@code holdfast.alerts} section: where this host delivers alerts for operators.
@@ -34,8 +38,40 @@ public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program)
         }
     }
 
-    /** A receiver that gets one HTTP POST for each alert. */
-    public record Webhook(URI url, Format format) implements Receiver {
+    /**
+     * A receiver that gets one HTTP POST for each alert.
+     *
+     * @param shared whether the URL is the cluster's. A worker can set that, so it must not reach a manager's Docker
+     */
+    public record Webhook(URI url, Format format, boolean shared) implements Receiver {
+        /** The reason for refusing a restricted URL. */
+        public static final String RESTRICTION =
+                "only alerts.url in a host's own file may name loopback or Docker's ports (2375 to 2377)";
+
+        private static final Set<Integer> DOCKER_PORTS = Set.of(2375, 2376, 2377);
+
+        /** Returns whether the URL's text names loopback or one of Docker's ports. */
+        public static boolean isRestricted(URI url) {
+            if (DOCKER_PORTS.contains(url.getPort())) {
+                return true;
+            }
+            try {
+                return isLoopback(InetAddress.ofLiteral(url.getHost()));
+            } catch (IllegalArgumentException e) {
+                return url.getHost().matches("(?i)(.*\\.)?localhost\\.?");
+            }
+        }
+
+        /** Like {@link #isRestricted}, but also looks the name up, which may block. */
+        public static boolean resolvesToRestricted(URI url) throws UnknownHostException {
+            return isRestricted(url)
+                    || Stream.of(InetAddress.getAllByName(url.getHost())).anyMatch(Webhook::isLoopback);
+        }
+
+        private static boolean isLoopback(InetAddress address) {
+            return address.isLoopbackAddress() || address.isAnyLocalAddress();
+        }
+
         @Override
         public String toString() {
             return configKey();

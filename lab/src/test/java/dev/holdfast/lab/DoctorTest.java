@@ -97,9 +97,9 @@ class DoctorTest {
 
         a.exec("chmod", "-x", script.toString());
         Command.Output notExecutable = doctor(a, config);
-assertThat(findings(notExecutable)).containsOnly("configuration");
-assertThat(notExecutable.out()).contains("chmod +x " + script);
-a.exec("chmod", "+x", script.toString());
+        assertThat(findings(notExecutable)).containsOnly("configuration");
+        assertThat(notExecutable.out()).contains("chmod +x " + script);
+        a.exec("chmod", "+x", script.toString());
         a.exec("ip", "link", "set", "eth0", "down");
         findsAndFixes(a, config, "interface-down");
 

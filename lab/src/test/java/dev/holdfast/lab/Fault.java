@@ -244,7 +244,8 @@ enum Fault {
             int said = printed(routers.first());
             TinyDisk.fill(agent);
             Instant restored = unplugAndPlug(routers);
-            awaitLogged(routers.first(), said, "run/state can't be written and is out of date: No space left on device");
+            awaitLogged(
+                    routers.first(), said, "run/state can't be written and is out of date: No space left on device");
             routers.assertStableSince(restored);
             TinyDisk.free(agent);
             awaitLogged(routers.first(), said, "run/state can be written again");
@@ -261,7 +262,8 @@ enum Fault {
             try {
                 Instant restored = unplugAndPlug(routers);
                 routers.awaitHolders(Set.of(routers.first()));
-                awaitLogged(routers.first(), said, "run/state can't be written and is out of date: Too many open files");
+                awaitLogged(
+                        routers.first(), said, "run/state can't be written and is out of date: Too many open files");
                 Descriptors.restore(agent);
                 awaitLogged(routers.first(), said, "run/state can be written again");
                 return restored;
@@ -300,7 +302,8 @@ enum Fault {
             Descriptors.leaveNone(agent);
             try {
                 host.restoreLink();
-                awaitLogged(routers.first(), said, "\\(VI_6\\) .*interface eth0: a raw socket cannot be opened: EMFILE");
+                awaitLogged(
+                        routers.first(), said, "\\(VI_6\\) .*interface eth0: a raw socket cannot be opened: EMFILE");
                 routers.assertHeldBy(Set.of(routers.second()), RouterPair.LIFETIME);
                 // Nothing happens to the host from now on that could make the agent look again.
             } finally {

@@ -35,7 +35,9 @@ class LoadBalancerAfterForceTest {
                             .asText(),
                     "running");
             awaitWorkerReached(trial, survivor);
-            assertThat(survivor.disruptiveActions()).as("one force and one restart").hasSize(2);
+            assertThat(survivor.disruptiveActions())
+                    .as("one force and one restart")
+                    .hasSize(2);
             trial.assertForces(1);
             assertThat(trial.agent(survivor)
                             .metric(
@@ -92,7 +94,8 @@ class LoadBalancerAfterForceTest {
                     trial.assertRecovered(back);
 
                     // Docker 26 may leave the survivor out of the gossip, until another agent restarts its engine.
-                    Await.untilEqual("nodes that gossip", RepairsTest.REPAIR, () -> RepairsTest.gossipPeers(survivor), 4);
+                    Await.untilEqual(
+                            "nodes that gossip", RepairsTest.REPAIR, () -> RepairsTest.gossipPeers(survivor), 4);
                     trial.took("gossip", back);
                     trial.waitOutHold();
                     trial.assertForces(1);

@@ -17,7 +17,10 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
         @Override
         public void tell(SwarmTrial trial) {
             Dockerd engine = trial.manager(1);
+            Path tokens = engine.host().folder().resolve("state/join-tokens");
+            Await.until("the saved join tokens", SwarmTrial.RAFT, () -> Files.exists(tokens));
             engine.docker("swarm", "update", "--autolock");
+            Await.until("the join tokens to be deleted", SwarmTrial.RAFT, () -> !Files.exists(tokens));
             // The engine answers before it has locked anything: killed too early, it comes back without a lock.
             Path key = engine.data().resolve("swarm/certificates/swarm-node.key");
             Await.until("the node's key to be encrypted", SwarmTrial.SOON, () -> isEncrypted(key));
@@ -53,9 +56,9 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
                                     .toString());
             trial.agent(survivor).restart();
             leavesAlone(trial, survivor, "NO_LEADER", "autolock");
-            Instant restored = Instant.now();
+            Instant reconnected = Instant.now();
             lost.host().link().restore();
-            trial.assertRecovered(restored);
+            trial.assertRecovered(reconnected);
         }
     },
     /** Somebody forced with an address that is not here: the engine has no node id, until it is started again. */
@@ -85,9 +88,9 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             trial.configure(survivor, "");
             SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
             trial.took("healed with the right one", configured);
-            Instant restored = Instant.now();
+            Instant reconnected = Instant.now();
             lost.host().link().restore();
-            trial.assertRecovered(restored);
+            trial.assertRecovered(reconnected);
             trial.assertForces(1);
         }
     },
@@ -151,9 +154,9 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             restored.restart(trial.lab());
             trial.agent(restored).awaitRefusal("raft-state-from-backup", trial.bootLimit());
             trial.waitOutHold();
-            Instant restored = Instant.now();
+            Instant reconnected = Instant.now();
             lost.host().link().restore();
-            trial.assertRecovered(restored);
+            trial.assertRecovered(reconnected);
             Await.until(
                     "the later configs",
                     SwarmTrial.RAFT,

@@ -72,7 +72,8 @@ class RepairsTest {
                     Dockerd healer = trial.manager(1);
                     List<Dockerd> lost = trial.managersBut(List.of(healer));
                     trial.managers()
-                            .forEach(engine -> trial.agent(engine).process().awaitLine("the services are whole", REPAIR));
+                            .forEach(engine ->
+                                    trial.agent(engine).process().awaitLine("the services are whole", REPAIR));
                     for (Dockerd engine : lost) {
                         trial.agent(engine).close();
                         engine.kill();
@@ -279,7 +280,9 @@ class RepairsTest {
                 trial.agent(engine).restart();
                 // Docker answers only after it has waited 20 s for each container.
                 Await.until(
-                        "Docker to give up", REPAIR, () -> engine.get("/version").has("Version"));
+                        "Docker to give up",
+                        REPAIR,
+                        () -> engine.get("/version").has("Version"));
                 assertThat(runningOnOverlay(engine)).isEmpty();
             }
             trial.powerOn(List.of(trial.manager(2)));

@@ -113,8 +113,8 @@ final class RouterPair {
     /** The same with a first one in other surroundings. */
     static RouterPair start(Lab lab, Host a, Program first, Surroundings surroundings, Program second) {
         Host b = lab.host("b");
-        RouterPair routers =
-                new RouterPair(lab, new Rival(a, first, HIGH, surroundings), new Rival(b, second, LOW, Surroundings.USUAL));
+        RouterPair routers = new RouterPair(
+                lab, new Rival(a, first, HIGH, surroundings), new Rival(b, second, LOW, Surroundings.USUAL));
         routers.awaitStable();
         return routers;
     }

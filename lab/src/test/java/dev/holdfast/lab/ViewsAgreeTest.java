@@ -125,7 +125,8 @@ class ViewsAgreeTest {
             trial.cluster().gateway().link().cut();
             trial.configure(trial.manager(3), "");
             last.awaitRefusal("witness-silent", SwarmTrial.RAFT);
-            assertAllViewsSay(List.of(last), "host-unreachable", "nobody-takes-over", "swarm-no-leader", "healing-blocked");
+            assertAllViewsSay(
+                    List.of(last), "host-unreachable", "nobody-takes-over", "swarm-no-leader", "healing-blocked");
             assertThat(last.command("status"))
                     .contains("m3 is cut off from the network", "no answer from m1 and m2", "witness")
                     .doesNotContain("rpc error");

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -184,7 +185,12 @@ public final class SwarmFixtures {
                 /* updating= */ false,
                 localData,
                 /* oneShot= */ false,
-                SwarmService.Template.of(List.of()));
+                new SwarmService.Template(
+                        List.of(),
+                        List.of(),
+                        Placements.Resources.ZERO,
+                        /* onePerNode= */ false,
+                        /* sharedData= */ false));
     }
 
     /** Returns the task "t1" of a service, running on the local node. */

@@ -49,8 +49,8 @@ record ForgetCommand(Output output) implements Subcommand {
                 .orElse("");
         List<Finding> waiting = cluster.findings()
                 .filter(finding -> finding.code() == FindingCode.WAITS_FOR_HOST && finding.isError())
-// With another host down, a service may be waiting for that one.
-.filter(_ -> cluster.lostHosts().size() <= 1)
+                // With another host down, a service may be waiting for that one.
+                .filter(_ -> cluster.lostHosts().size() <= 1)
                 .toList();
         return host + " is forgotten. The other hosts learn that from this one.\n" + removal
                 + TextFormat.prefixIfPresent("These services also need your decision:\n", TextFormat.findings(waiting));

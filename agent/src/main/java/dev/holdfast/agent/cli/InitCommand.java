@@ -147,7 +147,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             return ExitCode.CONFIGURATION;
         }
         Optional<URI> alertUrl =
-                EffectiveSettings.parseAlertUrl(parsed.matchedOptionValue("--alerts", EffectiveSettings.OFF));
+                EffectiveSettings.parseSharedAlertUrl(parsed.matchedOptionValue("--alerts", EffectiveSettings.OFF));
         ExitCode writeResult = checkAndWrite(
                 createDraft(parsed, file, imported.hocon(), alertUrl),
                 imported.warnings(),
@@ -266,7 +266,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             output.printWarnings(ConfigDraft.warnings(loaded).stream()
                     .filter(warning -> !alreadyPrinted.contains(warning.text()))
                     .toList());
-            warnAboutDataAtRisk();
+            adviseOnSwarm();
             output.err().flush();
             if (toStdout) {
                 output.out().print(draft.text());
@@ -280,9 +280,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
     }
 
-    /** Warns about Swarm services whose data would stay behind if their tasks moved to another node. */
-    private void warnAboutDataAtRisk() {
+    private void adviseOnSwarm() {
         output.err().print(TextFormat.findings(HostSurvey.findDataAtRisk(dockerHost())));
+        output.err().print(TextFormat.findings(HostSurvey.suggestSnapshotInterval(dockerHost())));
     }
 
     private static URI dockerHost() {

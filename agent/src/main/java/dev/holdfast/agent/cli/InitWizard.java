@@ -126,7 +126,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                 "--alerts",
                 "A URL for messages, such as https://ntfy.sh/A-TOPIC-THAT-NOBODY-GUESSES",
                 Optional.of(EffectiveSettings.OFF),
-                EffectiveSettings::parseAlertUrl);
+                EffectiveSettings::parseSharedAlertUrl);
     }
 
     private VipAddress chooseAddress() {

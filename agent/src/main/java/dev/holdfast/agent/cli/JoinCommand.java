@@ -78,7 +78,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                 .addOption(
                         CommonOptions.flag(
                                 "--accept-commands",
-                                "also copies scripts, hooks and other commands, which run as root (default: asks, or leaves them out)"))
+                                "also copies scripts, hooks, routes and other settings that act with root's rights (default: asks, or leaves them out)"))
                 .addOption(CommonOptions.runDirOption());
     }
 
@@ -207,6 +207,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
     private String copySettings(ParseResult parsed, JoinPlan plan, SharedSettings shared, String member, String name)
             throws ConfigException {
         SharedSettings accepted = confirmCommands(parsed, shared, member);
+        accepted.describeHealingAndChecks().forEach(line -> output.out().println("Copies " + line));
         SharedSettings adapted =
                 plan.adaptSettings(accepted, name, option(parsed, "--interface"), option(parsed, "--priority"));
         return "# Holdfast: the settings of " + member + ", for this host. After a change: sudo holdfast reload\n"
@@ -243,7 +244,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (shared.describePrivilegedSettings().isEmpty()) {
             return shared;
         }
-        output.err().println("These settings of " + member + " would run programs or write files here, as root:");
+        output.err().println("These settings of " + member + " would act here with root's rights:");
         shared.describePrivilegedSettings().forEach(line -> output.err().println("    " + line));
         output.err().flush();
         if (parsed.hasMatchedOption("--accept-commands")
@@ -252,7 +253,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
         output.err()
                 .println(
-                        "warning: they are left out, so this host runs without those checks and hooks. To copy them, join again with --force --accept-commands");
+                        "warning: they are left out, so this host runs without them. To copy them, join again with --force --accept-commands");
         return shared.withoutPrivilegedSettings();
     }
 

@@ -47,10 +47,11 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
         output.out().println(message);
         if (on) {
             try {
- output.printText(describeConsequences(agent.send("status-all", ClusterReport.class)));
-} catch (ControlException e) {
- output.err().println("warning: holdfast status shows which services will wait; just now " + e.getMessage());
-}
+                output.printText(describeConsequences(agent.send("status-all", ClusterReport.class)));
+            } catch (ControlException e) {
+                output.err()
+                        .println("warning: holdfast status shows which services will wait; just now " + e.getMessage());
+            }
         }
         return ExitCode.DONE;
     }

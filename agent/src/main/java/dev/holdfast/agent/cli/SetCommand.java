@@ -11,7 +11,6 @@ import dev.holdfast.swarm.core.peer.SettingKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -58,7 +57,7 @@ record SetCommand(Output output) implements Subcommand {
     /** Parses the first argument, which is either a setting's short name or the end of its configuration path. */
     static SettingKey parseKey(ParseResult parsed) {
         String name = parsed.matchedPositionalValue(0, "");
-        return Stream.of(SettingKey.values())
+        return SettingKey.KNOWN.stream()
                 .filter(key -> key.label().equals(name) || (".holdfast." + key.path()).endsWith("." + name))
                 .findFirst()
                 .orElseThrow(() -> new ParameterException(

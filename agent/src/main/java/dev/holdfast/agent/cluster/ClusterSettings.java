@@ -11,7 +11,6 @@ import dev.holdfast.swarm.host.StateFolder;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,7 +96,7 @@ public final class ClusterSettings {
         // This takes no lock, so that the status never waits for the disk.
         MemberList list = config.peers().isEnabled() ? membership.list() : MemberList.EMPTY;
         EffectiveSettings effective = EffectiveSettings.of(config, list);
-        return Stream.of(SettingKey.values())
+        return SettingKey.KNOWN.stream()
                 .map(key -> {
                     String value = effective.value(key);
                     boolean setInFile = effective.local().overridden().contains(key);

@@ -234,7 +234,10 @@ class IncidentTextsTest {
     void labelEndsAlarmAboutHobbyService() throws IOException {
         start();
         step("shop_web begins to crash", () -> web.setCrashing(true), 90);
-        step("it gets the label holdfast.essential=false", () -> web.withLabel(SwarmService.ESSENTIAL_LABEL, "false"), 60);
+        step(
+                "it gets the label holdfast.essential=false",
+                () -> web.withLabel(SwarmService.ESSENTIAL_LABEL, "false"),
+                60);
         finish("labelled-afterwards", "shop_web does not run");
     }
 

@@ -40,8 +40,8 @@ final class AlertsReader {
     }
 
     /** Creates a webhook in the configured format, or else in the format that the URL suggests. */
-    static AlertsConfig.Webhook createWebhook(URI url, LocalSettings local) {
-        return new AlertsConfig.Webhook(url, local.alertFormat().orElseGet(() -> guessFormat(url)));
+    static AlertsConfig.Webhook createWebhook(URI url, LocalSettings local, boolean shared) {
+        return new AlertsConfig.Webhook(url, local.alertFormat().orElseGet(() -> guessFormat(url)), shared);
     }
 
     /** Reads the receivers, and warns if the file that contains the URL is world-readable. */
@@ -61,7 +61,7 @@ final class AlertsReader {
                             + " && sudo holdfast reload");
         }
         return new AlertsConfig(
-                url.map(address -> createWebhook(address, local)),
+                url.map(address -> createWebhook(address, local, /* shared= */ false)),
                 command.map(program -> new AlertsConfig.Program(program, writers)));
     }
 

@@ -35,7 +35,11 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
         EffectiveSettings settings = new EffectiveSettings(file.swarm(), file.alerts(), file.local());
         for (ClusterSetting setting : cluster.settings()) {
             if (!file.local().overridden().contains(setting.key())) {
-                settings = settings.withIfValid(setting).orElse(settings);
+                // A policy of a newer version may forbid healing.
+                EffectiveSettings fallback = setting.key() == SettingKey.POLICY
+                        ? settings.with(SettingKey.POLICY, HealMode.OBSERVE.label())
+                        : settings;
+                settings = settings.withIfValid(setting).orElse(fallback);
             }
         }
         return settings;
@@ -58,11 +62,12 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
      */
     public EffectiveSettings with(SettingKey key, String value) {
         return switch (key) {
+            case UNKNOWN -> throw new IllegalArgumentException("the running agent does not know that key");
             case POLICY -> new EffectiveSettings(swarm.withMode(parsePolicy(value)), alerts, local);
             case WITNESSES -> new EffectiveSettings(swarm.withWitnesses(parseWitnesses(value)), alerts, local);
             case ALERTS -> {
-                Optional<AlertsConfig.Webhook> webhook =
-                        parseAlertUrl(value).map(url -> AlertsReader.createWebhook(url, local));
+                Optional<AlertsConfig.Webhook> webhook = parseSharedAlertUrl(value)
+                        .map(url -> AlertsReader.createWebhook(url, local, /* shared= */ true));
                 yield new EffectiveSettings(swarm, new AlertsConfig(webhook, alerts.program()), local);
             }
         };
@@ -71,6 +76,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
     /** Returns a setting's value in canonical form. The value of {@link SettingKey#ALERTS} is a secret. */
     public String value(SettingKey key) {
         return switch (key) {
+            case UNKNOWN -> "";
             case POLICY -> swarm.heal().mode().label();
             case WITNESSES ->
                 swarm.heal().effectiveWitnesses().stream()
@@ -112,5 +118,14 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
             // The cause is left out, because it quotes the URL.
             throw new IllegalArgumentException("the alert URL must begin with https:// or http://, or be off");
         }
+    }
+
+    /** Like {@link #parseAlertUrl}, but also rejects what only a host's own file may name. It does not ask DNS. */
+    public static Optional<URI> parseSharedAlertUrl(String value) {
+        Optional<URI> url = parseAlertUrl(value);
+        if (url.filter(AlertsConfig.Webhook::isRestricted).isPresent()) {
+            throw new IllegalArgumentException(AlertsConfig.Webhook.RESTRICTION);
+        }
+        return url;
     }
 }

@@ -116,7 +116,7 @@ public final class HoconLoader {
     }
 
     private LoadedConfig load(String name, String text, Optional<Path> folder) throws ConfigException {
-        ConfigObject root = parse(name, text, HoconIncluder.of(name, folder));
+        ConfigObject root = parse(name, text, HoconIncluder.of(name, folder), ConfigResolveOptions.defaults());
         ConfigReport report = new ConfigReport(name);
         HoconSection top = HoconSection.root(report, root);
         top.requirePresent("holdfast", "all keys inside holdfast { ... }; holdfast init writes a first configuration");
@@ -152,11 +152,12 @@ public final class HoconLoader {
     }
 
     /** Parses the text and resolves its substitutions. Syntax errors are reported without revealing secrets. */
-    static ConfigObject parse(String name, String text, HoconIncluder includes) throws ConfigException {
+    static ConfigObject parse(String name, String text, HoconIncluder includes, ConfigResolveOptions resolving)
+            throws ConfigException {
         String accepted;
         Position position;
         try {
-            ConfigResolveOptions options = ConfigResolveOptions.defaults().appendResolver(new DefaultsResolver());
+            ConfigResolveOptions options = resolving.appendResolver(new DefaultsResolver());
             return includes.parse(text, ConfigSyntax.CONF)
                     .toConfig()
                     .resolve(options)
@@ -267,8 +268,9 @@ public final class HoconLoader {
 
     /** Returns the cluster-wide settings for which the file has a value of its own. */
     private static Set<SettingKey> findOverriddenSettings(HoconSection heal, HoconSection alerts) {
-        return Stream.of(SettingKey.values())
+        return SettingKey.KNOWN.stream()
                 .filter(key -> switch (key) {
+                    case UNKNOWN -> false;
                     case POLICY -> heal.has("policy");
                     case WITNESSES -> heal.has("witnesses");
                     case ALERTS -> alerts.has("url");

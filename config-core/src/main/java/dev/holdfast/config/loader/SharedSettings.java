@@ -3,13 +3,16 @@ package dev.holdfast.config.loader;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigRenderOptions;
+import com.typesafe.config.ConfigResolveOptions;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValueFactory;
+import dev.holdfast.config.AlertsConfig;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +28,8 @@ import java.util.stream.Stream;
  */
 public final class SharedSettings {
     private static final String SOURCE_NAME = "the cluster's settings";
+    private static final String REJOIN = "swarm.heal.rejoin";
+    private static final String ALERT_URL = "alerts.url";
     private static final String INSTANCES = "vrrp.instances";
     private static final List<String> HOST_SPECIFIC_KEYS = List.of(
             "node", "swarm.docker-host", "peers.secret", "peers.other-secrets", "peers.seeds", "alerts.initial-url");
@@ -42,7 +47,8 @@ public final class SharedSettings {
             "vrrp.scripts-may-force");
 
     /** The privileged keys inside each instance and sync group, including references to privileged trackers. */
-    private static final List<String> PRIVILEGED_INSTANCE_KEYS = List.of("notify", "track.scripts", "track.files");
+    private static final List<String> PRIVILEGED_INSTANCE_KEYS =
+            List.of("notify", "track.scripts", "track.files", "routes", "rules");
 
     private final Config settings;
 
@@ -52,7 +58,8 @@ public final class SharedSettings {
 
     /** Reads a member's file with its includes, and removes the host-specific keys. */
     public static SharedSettings read(Path file, HoldfastConfig config) throws ConfigException {
-        Config shared = parse(ConfigFileReader.read(file), Optional.of(file.resolveSibling("")));
+        Config shared = parse(
+                ConfigFileReader.read(file), Optional.of(file.resolveSibling("")), ConfigResolveOptions.defaults());
         if (config.peers().signAdverts() != HoldfastConfig.SignAdverts.NEVER) {
             shared = shared.withoutPath("peers.sign-adverts");
         }
@@ -77,17 +84,45 @@ public final class SharedSettings {
 
     /**
      * Parses the {@link #toHocon()} received from a member. Includes are rejected and host-specific keys are removed,
-     * so the sender cannot choose this host's secrets or Docker socket.
+     * so the sender cannot choose this host's secrets or Docker socket. Nor can it read this host's environment.
      */
     public static SharedSettings parse(String text) throws ConfigException {
-        return new SharedSettings(parse(text, Optional.empty())).without(HOST_SPECIFIC_KEYS);
+        return new SharedSettings(parse(text, Optional.empty(), ConfigResolveOptions.noSystem()))
+                .without(HOST_SPECIFIC_KEYS);
     }
 
     /** Returns a {@code KEY = VALUE} line for each setting that would let the sender act as root on this host. */
     public List<String> describePrivilegedSettings() {
-        return privilegedPaths().stream()
-                .map(path -> path + " = " + settings.getValue(path).render(ConfigRenderOptions.concise()))
+        return privilegedPaths().stream().map(this::describe).toList();
+    }
+
+    /** Returns a line for each remaining setting that changes how this host heals, or what it connects to. */
+    public List<String> describeHealingAndChecks() {
+        return withoutPrivilegedSettings().settings.entrySet().stream()
+                .map(Map.Entry::getKey)
+                .filter(path -> path.startsWith("swarm.") || path.startsWith("vrrp.checks."))
+                .sorted()
+                .map(this::describe)
                 .toList();
+    }
+
+    private String describe(String path) {
+        return path + " = " + settings.getValue(path).render(ConfigRenderOptions.concise());
+    }
+
+    private Optional<String> findText(String path) {
+        return Optional.of(path)
+                .filter(settings::hasPath)
+                .map(settings::getAnyRef)
+                .map(Object::toString);
+    }
+
+    private static boolean mayBeRestricted(String url) {
+        try {
+            return AlertsConfig.Webhook.resolvesToRestricted(AlertsReader.parseUrl(url));
+        } catch (UnknownHostException | IllegalArgumentException e) {
+            return true;
+        }
     }
 
     /** Returns a copy without the settings that {@link #describePrivilegedSettings()} lists. */
@@ -97,6 +132,12 @@ public final class SharedSettings {
 
     private List<String> privilegedPaths() {
         List<String> candidates = new ArrayList<>(PRIVILEGED_KEYS);
+        if (findText(REJOIN).filter("force"::equalsIgnoreCase).isPresent()) {
+            candidates.add(REJOIN);
+        }
+        if (findText(ALERT_URL).filter(SharedSettings::mayBeRestricted).isPresent()) {
+            candidates.add(ALERT_URL);
+        }
         for (String section : List.of(INSTANCES, "vrrp.groups")) {
             if (settings.hasPath(section) && settings.getValue(section) instanceof ConfigObject entries) {
                 for (String name : new TreeSet<>(entries.keySet())) {
@@ -119,8 +160,9 @@ public final class SharedSettings {
         return new SharedSettings(remaining);
     }
 
-    private static Config parse(String text, Optional<Path> folder) throws ConfigException {
-        return HoconLoader.parse(SOURCE_NAME, text, HoconIncluder.of(SOURCE_NAME, folder))
+    private static Config parse(String text, Optional<Path> folder, ConfigResolveOptions resolving)
+            throws ConfigException {
+        return HoconLoader.parse(SOURCE_NAME, text, HoconIncluder.of(SOURCE_NAME, folder), resolving)
                 .toConfig()
                 .getConfig("holdfast");
     }

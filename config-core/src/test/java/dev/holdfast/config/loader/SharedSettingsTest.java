@@ -1,8 +1,12 @@
 package dev.holdfast.config.loader;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,7 +32,10 @@ class SharedSettingsTest {
                 "vrrp.groups.G { members = [A.1], notify.any = [/evil] }",
                 "vrrp.scripts.s.command = /evil, " + INSTANCE + ".track.scripts = [s]",
                 "vrrp.files.f { file = /evil, init-value = 1 }, " + INSTANCE + ".track.files = [f]",
-                "vrrp.notify.fifo = /evil"
+                "vrrp.notify.fifo = /evil",
+                "alerts.url = \"http://127.0.0.1:2375/evil\"",
+                INSTANCE + ".routes = [/evil]",
+                INSTANCE + ".rules = [/evil]"
             })
     void listsAndRemovesPrivilegedSettings(String keys) throws ConfigException {
         SharedSettings settings = parseReceived(keys);
@@ -44,5 +51,62 @@ class SharedSettingsTest {
         assertThat(parseReceived("peers.other-secrets = [{ file = /evil }], swarm.docker-host = \"unix:///evil\"")
                         .toHocon())
                 .doesNotContain("/evil");
+    }
+
+    @Test
+    void takesNothingFromTheEnvironment() throws ConfigException {
+        assertThat(System.getenv("PATH")).isNotEmpty();
+        assertThat(parseReceived("alerts.url = \"http://10.0.0.9/\"${?PATH}")
+                        .load()
+                        .alerts()
+                        .webhook()
+                        .orElseThrow()
+                        .url())
+                .hasToString("http://10.0.0.9/");
+    }
+
+    @Test
+    void showsAllHealingSettingsAndAsksOnlyAboutForcedRejoin() throws ConfigException {
+        SharedSettings forced = parseReceived("swarm.heal { rejoin = force, hold = 5s }");
+
+        assertThat(forced.describePrivilegedSettings()).containsExactly("swarm.heal.rejoin = \"force\"");
+        assertThat(forced.describeHealingAndChecks()).containsExactly("swarm.heal.hold = \"5s\"");
+        assertThat(parseReceived("swarm.heal.rejoin = off").describePrivilegedSettings())
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "127.0.0.1",
+                "127.9.9.9:80",
+                "2130706433",
+                "[::1]",
+                "[::ffff:127.0.0.1]",
+                "0.0.0.0",
+                "LocalHost.",
+                "a.localhost",
+                "me@localhost",
+                "10.0.0.60:2375",
+                "cube01:2376"
+            })
+    void refusesSharedAlertUrlAtLoopbackOrDocker(String authority) throws ConfigException {
+        HoldfastConfig config = parseReceived("").load();
+        String url = "http://" + authority + "/containers/db/stop";
+
+        assertThat(EffectiveSettings.of(config, MemberList.EMPTY.set(SettingKey.ALERTS, url, "worker", 1))
+                        .alerts()
+                        .webhook())
+                .isEmpty();
+        assertThatThrownBy(() -> EffectiveSettings.parseSharedAlertUrl(url))
+                .hasMessage("only alerts.url in a host's own file may name loopback or Docker's ports (2375 to 2377)");
+    }
+
+    @Test
+    void onlyObservesUnderPolicyOfNewerVersion() throws ConfigException {
+        MemberList cluster = MemberList.EMPTY.set(SettingKey.POLICY, "ask-first", "cube02", 1);
+
+        assertThat(EffectiveSettings.of(parseReceived("").load(), cluster).value(SettingKey.POLICY))
+                .isEqualTo("observe");
     }
 }

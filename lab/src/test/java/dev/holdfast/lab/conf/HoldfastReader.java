@@ -122,8 +122,8 @@ final class HoldfastReader {
         all.put(
                 "announce lower priority delay",
                 String.valueOf(announcements.lowerPriorityDelay().toSeconds()));
-        all.put("answers lower priority", String.valueOf(!spec.routers().lowerPriorityNoAdvert()));
-        all.put("answers higher priority", String.valueOf(spec.routers().higherPrioritySendAdvert()));
+        all.put("answers lower priority", String.valueOf(!spec.rivals().lowerPriorityNoAdvert()));
+        all.put("answers higher priority", String.valueOf(spec.rivals().higherPrioritySendAdvert()));
         all.put("promote secondaries", spec.promoteSecondaries() ? "enabled" : "disabled");
         all.put("tracks its interface", String.valueOf(spec.followsInterface()));
         all.put("skips known sender", String.valueOf(spec.receiveChecks().skipKnownSender()));

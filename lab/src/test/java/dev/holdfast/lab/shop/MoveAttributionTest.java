@@ -21,7 +21,9 @@ class MoveAttributionTest {
     void aMoveIsTheKeepersIfItsForceCouldReachTheHost(
             String when, String host, int second, String cutOff, boolean expected) {
         MoveAttribution blame = new MoveAttribution(
-                List.of(new MoveAttribution.Step("m1", Instant.ofEpochSecond(60))), Set.of(cutOff), Instant.ofEpochSecond(100));
+                List.of(new MoveAttribution.Step("m1", Instant.ofEpochSecond(60))),
+                Set.of(cutOff),
+                Instant.ofEpochSecond(100));
 
         assertThat(blame.isCausedByTool(new MoveAttribution.Step(host, Instant.ofEpochSecond(second))))
                 .as(when)

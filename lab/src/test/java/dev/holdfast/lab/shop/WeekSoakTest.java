@@ -95,7 +95,6 @@ class WeekSoakTest {
     private AddressWatch web;
     private AddressWatch dns;
 
-
     @Test
     void losesNoWriteAndKeepsAddressesWithTheirServices(Lab lab) {
         setUp(lab);
@@ -183,9 +182,8 @@ class WeekSoakTest {
     /** This is all that an upgrade of the package does to a running agent. */
     private void restartAgent(Dockerd engine) {
         machines.agent(engine).terminate();
-        
+
         machines.startTool(engine);
-        
     }
 
     /** The host stays away until Swarm has given it up, because only then would Swarm move its services. */
@@ -233,7 +231,7 @@ class WeekSoakTest {
     private void event(String name, Runnable action) {
         System.out.println(Instant.now() + " " + name);
         int earlierMessages = messages.size();
-        
+
         action.run();
         awaitHealthy();
         Await.holdsFor("time to pass", SETTLE, () -> true);
@@ -257,7 +255,15 @@ class WeekSoakTest {
                                 .count()
                         == 3);
         Await.until("the proxy", LIMIT, () -> web.isServedBy(1));
-        cluster.engines().forEach(engine -> Await.untilEqual("the peers of " + engine.host(), LIMIT, () -> machines.agent(engine).status().at("/peers/connected").asInt(), 2));
+        cluster.engines()
+                .forEach(engine -> Await.untilEqual(
+                        "the peers of " + engine.host(),
+                        LIMIT,
+                        () -> machines.agent(engine)
+                                .status()
+                                .at("/peers/connected")
+                                .asInt(),
+                        2));
         Await.until("both name servers", LIMIT, () -> dns.isServedBy(2));
         orders.values().forEach(written -> written.awaitWrites(LIMIT));
     }

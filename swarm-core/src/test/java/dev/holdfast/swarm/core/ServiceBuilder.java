@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core;
 
+import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +72,12 @@ public final class ServiceBuilder {
                 updating,
                 localData,
                 oneShot,
-                SwarmService.Template.of(constraints));
+                new SwarmService.Template(
+                        constraints,
+                        List.of(),
+                        Placements.Resources.ZERO,
+                        /* onePerNode= */ false,
+                        /* sharedData= */ false));
     }
 
     public static SwarmService.Mode mode(int replicas) {

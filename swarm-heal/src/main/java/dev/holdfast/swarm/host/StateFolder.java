@@ -56,7 +56,8 @@ public interface StateFolder {
     /** The mapper for state files. It ignores unknown fields, but rejects a file with a missing field. */
     JsonMapper JSON = JsonMapper.builder()
             .addModule(new Jdk8Module())
-            .addMixIn(SwarmService.Mode.class, NamedSubtypes.class)
+            .addModule(new EnumDefaults())
+            .addMixIn(SwarmService.Mode.class, ModeJson.class)
             .registerSubtypes(SwarmService.Mode.class.getPermittedSubclasses())
             .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
             .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
@@ -74,9 +75,9 @@ public interface StateFolder {
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .build();
 
-    /** Makes {@link #JSON} write which record of a sealed type a value is. */
-    @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME, property = "type")
-    interface NamedSubtypes {}
+    /** Makes {@link #JSON} write a service's mode by name. An unknown mode counts as a job, as one from Docker does. */
+    @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME, property = "type", defaultImpl = SwarmService.Mode.Job.class)
+    interface ModeJson {}
 
     /** Returns the file's content, or empty if the file does not exist. */
     Optional<byte[]> read(String name) throws IOException;

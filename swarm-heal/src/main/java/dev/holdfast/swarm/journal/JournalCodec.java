@@ -95,7 +95,6 @@ final class JournalCodec {
         return StateFolder.JSON.createObjectNode().put("at", at.toString()).put("event", event);
     }
 
-
     /** Returns an entry for each line that describes an operation. Notes and invalid lines are skipped. */
     static Stream<ActionHistory.Entry> decodeEntries(String text, Timestamp now, Optional<String> bootId) {
         Instant newest = parseLines(text)
@@ -152,11 +151,8 @@ final class JournalCodec {
         if (action.isEmpty() || !line.path("call").isObject()) {
             return Optional.empty();
         }
-        Optional<Reason> reason =
-                LabelledEnum.parse(Reason.class, line.path("reason").asText());
-        if (reason.isEmpty()) {
-            return Optional.empty();
-        }
+        Reason reason =
+                LabelledEnum.parse(Reason.class, line.path("reason").asText()).orElse(Reason.UNKNOWN);
         Optional<Result> result =
                 LabelledEnum.parse(Result.class, line.path("result").asText());
         String at = line.path("at").asText();
@@ -167,7 +163,7 @@ final class JournalCodec {
             // replaces its entry, the agent stopped during the operation, and the result is unknown.
             return Optional.of(new ActionHistory.Entry(
                     HexFormat.fromHexDigitsToLong(line.path("id").asText()),
-                    new Plan.Act(operation, reason.get()),
+                    new Plan.Act(operation, reason),
                     toTimestamp(line.path("begun").asText(at), now, newest),
                     toTimestamp(at, now, newest),
                     result.filter(recorded -> recorded != Result.RUNNING).orElse(Result.UNKNOWN),

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -233,6 +234,13 @@ class DockerResponseLimitsTest {
 
     private static TaskContainer containerWithIds(String containerId, String taskId) {
         return new TaskContainer(
-                containerId, taskId, /* serviceId= */ "", /* service= */ "", /* nodeId= */ "", /* paused= */ false);
+                containerId,
+                taskId,
+                /* serviceId= */ "",
+                /* service= */ "",
+                /* nodeId= */ "",
+                /* paused= */ false,
+                DataLocation.NONE,
+                /* hasAnonymousVolume= */ false);
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
@@ -135,7 +136,15 @@ class RealDockerTest {
                     "999");
 
             assertThat(new DockerServiceGateway(client)
-                            .keepVolumes(new TaskContainer("task", "t1", "db", "db", "m1", false)))
+                            .keepVolumes(new TaskContainer(
+                                    "task",
+                                    "t1",
+                                    "db",
+                                    "db",
+                                    "m1",
+                                    false,
+                                    DataLocation.NONE,
+                                    /* hasAnonymousVolume= */ false)))
                     .isInstanceOf(ApiReply.Ok.class);
             daemon.docker("rm", "-fv", "task");
             assertThat(daemon.docker("volume", "ls", "-q")).hasLineCount(2);

@@ -102,7 +102,6 @@ class JournalFormatTest {
         GoldenFiles.assertMatches("journal-notes.jsonl", folder.readText(Journal.FILE));
     }
 
-    /** The reasons matter most, because a line with an unknown reason is skipped on reading. */
     @Test
     void keepsLabelsOfReasonsRulesAndStates() throws IOException {
         List<String> lines = new ArrayList<>();

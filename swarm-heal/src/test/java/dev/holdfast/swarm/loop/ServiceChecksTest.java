@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.InMemoryStateFolder;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.services.ServiceHealth;
@@ -57,7 +58,9 @@ class ServiceChecksTest {
                 /* serviceId= */ "web",
                 /* service= */ "web",
                 /* nodeId= */ "m1",
-                paused);
+                paused,
+                DataLocation.NONE,
+                /* hasAnonymousVolume= */ false);
         stubList("listTaskContainers", container);
     }
 

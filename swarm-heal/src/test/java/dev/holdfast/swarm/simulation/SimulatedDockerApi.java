@@ -5,6 +5,8 @@ import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
+import dev.holdfast.swarm.api.SwarmAdministration.Spec;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
@@ -12,6 +14,7 @@ import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
@@ -372,7 +375,12 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 /* updating= */ false,
                 service.spec().hasData(),
                 /* oneShot= */ false,
-                SwarmService.Template.of(service.constraints()));
+                new SwarmService.Template(
+                        service.constraints(),
+                        List.of(),
+                        Placements.Resources.ZERO,
+                        /* onePerNode= */ false,
+                        /* sharedData= */ false));
     }
 
     @Override
@@ -412,7 +420,9 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         "s" + task.service(),
                         "s" + task.service(),
                         task.node().orElseThrow(),
-                        /* paused= */ false))
+                        /* paused= */ false,
+                        DataLocation.NONE,
+                        /* hasAnonymousVolume= */ false))
                 .toList());
     }
 

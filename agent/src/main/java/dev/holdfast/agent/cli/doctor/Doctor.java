@@ -1,6 +1,5 @@
 package dev.holdfast.agent.cli.doctor;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
@@ -125,7 +124,7 @@ public final class Doctor {
             throws InterruptedException {
         progress.accept("the configuration " + file);
         checkFilePermissions(file);
-        
+
         checkConfigWarnings(loaded);
         if (cluster.isEmpty()) {
             // A running agent has its capabilities, even if this user does not.
@@ -194,8 +193,9 @@ public final class Doctor {
     private void checkConfigWarnings(LoadedConfig loaded) {
         List<ConfigWarning> warnings = loaded.warningsOnThisHost().stream()
                 // InterfaceCheck reports these, each with a fix.
-.filter(warning -> warning.reason() != ConfigWarning.WarningReason.INTERFACE_MISSING && warning.reason() != ConfigWarning.WarningReason.INTERFACE_IS_PORT)
-.toList();
+                .filter(warning -> warning.reason() != ConfigWarning.WarningReason.INTERFACE_MISSING
+                        && warning.reason() != ConfigWarning.WarningReason.INTERFACE_IS_PORT)
+                .toList();
         List<Finding> problems = HostFindings.ofWarnings(warnings, fix.file().toString(), config.node());
         results.addCheck(problems);
         // The remaining warnings are too minor to be findings, so they are only counted.

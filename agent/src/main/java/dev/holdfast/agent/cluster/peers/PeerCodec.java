@@ -27,6 +27,7 @@ import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.host.EnumDefaults;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,7 +52,8 @@ import org.jspecify.annotations.Nullable;
  * components.
  *
  * <p>Input comes from other hosts, so decoding is strict and bounded: a missing, out-of-range or wrongly typed
- * field makes a message malformed. Unknown fields are ignored, because they may come from a newer version.
+ * field makes a message malformed. Unknown fields are ignored and unknown constants get {@link EnumDefaults}, because
+ * they may come from a newer version.
  *
  * <p>The Java names of the messages are the wire format, which {@code PeerProtocolCompatibilityTest} freezes.
  */
@@ -80,6 +82,7 @@ public final class PeerCodec {
                     .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
                     .build())
             .addModule(new Jdk8Module())
+            .addModule(new EnumDefaults())
             .enable(
                     DeserializationFeature.FAIL_ON_TRAILING_TOKENS,
                     DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES,
@@ -190,6 +193,15 @@ public final class PeerCodec {
     /** Decodes and validates a reply. The result is never a {@link PeerReply.NoAnswer}. */
     public static PeerReply decodeReply(String text) throws DecodeException {
         return read(text, REPLIES);
+    }
+
+    /** Returns whether the text is meant as a heartbeat report, whatever its body is. */
+    static boolean isReport(String text) {
+        try {
+            return JSON.readTree(text).path(TYPE).asText().equals(PeerRequest.Report.class.getSimpleName());
+        } catch (JsonProcessingException e) {
+            return false;
+        }
     }
 
     /** Returns the request's type as a metric label, for example {@code reach}. */

@@ -57,6 +57,7 @@ final class PeerInbox {
         try {
             reply = handleRequest(from, PeerCodec.decodeRequest(text));
         } catch (PeerCodec.DecodeException e) {
+            recordIfUnreadableReport(from, text);
             reply = refuse(e.refusal(), String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
             LOG.error("Peers: a request from {} failed", from, e);
@@ -117,6 +118,7 @@ final class PeerInbox {
         try {
             reply = PeerCodec.decodeReply(body);
         } catch (PeerCodec.DecodeException e) {
+            recordIfUnreadableReport(agent, body);
             counters.increment(e.refusal());
             return new PeerReply.NoAnswer(e.refusal().text() + ": " + e.getMessage());
         }
@@ -128,6 +130,12 @@ final class PeerInbox {
             recordReport(report);
         }
         return reply;
+    }
+
+    private void recordIfUnreadableReport(String agent, String text) {
+        if (PeerCodec.isReport(text)) {
+            recordReport(AgentReport.notUnderstood(agent));
+        }
     }
 
     private void recordReport(AgentReport report) {

@@ -62,7 +62,9 @@ final class PeerReports {
 
     synchronized boolean hasReportWithin(String agent, Duration maxAge) {
         KnownPeers.Peer host = hosts.get(agent);
+        // An unreadable report was refused, so its sender has not got this agent's in return.
         return host != null
+                && host.report().isUnderstood()
                 && host.reportedAt().isYoungerThan(maxAge, HealClock.system().timestamp());
     }
 

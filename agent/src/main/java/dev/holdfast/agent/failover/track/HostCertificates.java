@@ -31,10 +31,12 @@ public final class HostCertificates {
 
     /** Returns trust managers for the host's bundle, which is read again only after it has changed. */
     public static synchronized TrustManager[] trustManagers() throws IOException, GeneralSecurityException {
-        long version = BUNDLES.stream().mapToLong(bundle -> bundle.toFile().lastModified()).sum();
-if (cached == null || version != cachedVersion) {
+        long version = BUNDLES.stream()
+                .mapToLong(bundle -> bundle.toFile().lastModified())
+                .sum();
+        if (cached == null || version != cachedVersion) {
             cached = trustManagers(BUNDLES);
-cachedVersion = version;
+            cachedVersion = version;
         }
         return cached;
     }

@@ -150,7 +150,7 @@ final class AlertPolicy {
     private boolean isDue(List<Finding> firing, AlertHistory history, Timestamp now) {
         // Errors tend to clear one by one while the cluster recovers. Waiting avoids a message for each of them.
         boolean errorsMayClear = history.recovering() && firing.stream().anyMatch(Finding::isError);
-        boolean settled =  problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
+        boolean settled = problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
         return hasLasted(urgentSince, GROUP_WAIT, now)
                 || hasLasted(changedSince, settled ? GROUP_WAIT : MAX_SETTLE_TIME, now);
     }

@@ -64,7 +64,7 @@ final class AlertSender {
     /** Checks that a webhook accepts connections, without sending anything. A command cannot be checked, so it passes. */
     static Optional<DeliveryFailure> probe(AlertsConfig.Receiver receiver, Duration timeout)
             throws InterruptedException {
-        if (!(receiver instanceof Webhook(URI url, var _))) {
+        if (!(receiver instanceof Webhook(URI url, var _, var _))) {
             return Optional.empty();
         }
         return callWithTimeout(timeout, () -> {
@@ -106,6 +106,9 @@ final class AlertSender {
 
     private static Optional<DeliveryFailure> post(Webhook webhook, AlertMessage message)
             throws IOException, GeneralSecurityException {
+        if (webhook.shared() && Webhook.resolvesToRestricted(webhook.url())) {
+            return Optional.of(new DeliveryFailure(Reason.RESTRICTED, Webhook.RESTRICTION));
+        }
         HttpURLConnection http = open(webhook.url());
         http.setRequestProperty("Content-Type", "application/json");
         String body = switch (webhook.format()) {

@@ -109,6 +109,7 @@ public final class ChangeNotices {
 
     private static Description describe(ClusterSetting setting) {
         String summary = switch (setting.key()) {
+            case UNKNOWN -> "A setting has changed";
             case POLICY -> "The healing policy is now " + setting.value();
             case WITNESSES -> "The witnesses have changed: " + setting.value();
             case ALERTS ->

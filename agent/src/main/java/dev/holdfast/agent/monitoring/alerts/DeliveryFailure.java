@@ -13,6 +13,7 @@ record DeliveryFailure(Reason reason, String text, List<String> output) {
     /** The category of a failure, whose label is shown after the text. */
     enum Reason implements LabelledEnum {
         UNKNOWN_HOST,
+        RESTRICTED,
         UNREACHABLE,
         TLS,
         TIMEOUT,

@@ -1,10 +1,8 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import dev.holdfast.agent.monitoring.status.ClusterFindings;
-import java.util.Comparator;
-import java.util.Map;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.monitoring.status.ClusterFindings;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.SwarmReport;
@@ -16,7 +14,9 @@ import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -33,9 +33,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
     /** Returns a notice, a resolution or a problem report, depending on what has changed since the last message. */
     AlertMessage compose() {
         boolean hasErrors = problems.stream().anyMatch(Finding::isError);
-        Optional<Finding> newProblem = problems.stream()
-                .filter(this::isNew)
-                .findFirst();
+        Optional<Finding> newProblem = problems.stream().filter(this::isNew).findFirst();
         List<String> lines = new ArrayList<>(toLines(history.notices().stream().map(Event::text)));
         if (!history.notices().isEmpty() && newProblem.isEmpty()) {
             return composeNotice(lines);
@@ -92,7 +90,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         boolean onlyHostsReturned = !history.endings().isEmpty()
                 && history.endings().stream().noneMatch(event -> event.kind() == Event.Kind.ERROR_OVER);
         lines.addAll(toLines(history.clientWaits().entrySet().stream()
-.sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+                .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
                 .map(wait -> "Clients of " + wait.getKey() + " waited up to "
                         + TextFormat.duration(wait.getValue().plusMillis(999)) + ".")));
         if (history.clientWaits().isEmpty() && onlyHostsReturned) {
@@ -115,10 +113,13 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         }
         if (cluster.isCutOff()) {
             lines.add("It can't tell what clients notice: the other hosts may be well.");
-            lines.add("To do: " + ClusterFindings.checkCable(cluster.report().agents().getFirst()));
+            lines.add("To do: "
+                    + ClusterFindings.checkCable(cluster.report().agents().getFirst()));
             return;
         }
-        lines.addAll(toLines(Stream.concat(Stream.of(mainProblem), problems.stream().filter(finding -> finding.isError() || isNew(finding)))
+        lines.addAll(toLines(Stream.concat(
+                        Stream.of(mainProblem),
+                        problems.stream().filter(finding -> finding.isError() || isNew(finding)))
                 .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE)
                 .flatMap(finding -> (lines.isEmpty() && finding.title().equals(title)
                                 ? finding.detail()
@@ -127,7 +128,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         List<String> impacts = toLines(problems.stream().flatMap(finding -> Advice.impact(finding).stream()));
         // The service behind an address may be among those that are lost.
         lines.addAll(impacts.isEmpty() && findForce().isEmpty() ? describeAddresses("%s is on %s.") : impacts);
-cluster.report().describeStoppedServices().ifPresent(lines::add);
+        cluster.report().describeStoppedServices().ifPresent(lines::add);
         describeRepair().ifPresent(lines::add);
         lines.add(describeNextStep(mainProblem));
     }
@@ -135,7 +136,8 @@ cluster.report().describeStoppedServices().ifPresent(lines::add);
     private List<String> describeAddresses(String sentence) {
         Stream<String> shared = cluster.report().addresses().stream()
                 .filter(group -> group.holder().isPresent())
-                .map(group -> sentence.formatted(Excerpt.join(", ", group.addresses()), group.holder().get()));
+                .map(group -> sentence.formatted(
+                        Excerpt.join(", ", group.addresses()), group.holder().get()));
         Stream<String> ofServices = cluster.report().agents().getFirst().status().stream()
                 .flatMap(local -> local.vrrp().serviceAddresses().stream())
                 .filter(address -> !address.holders().isEmpty())
@@ -210,7 +212,8 @@ cluster.report().describeStoppedServices().ifPresent(lines::add);
         if (cause.remedy().size() == 1 || (aboutLostHost && cause.code() != FindingCode.TWO_LEADERS)) {
             return "To do: " + String.join("\n", cause.remedy());
         }
-        return !cause.isProblem() ? NOTHING_TO_DO
+        return !cause.isProblem()
+                ? NOTHING_TO_DO
                 : "To do: " + Advice.remedy(cause.code(), cause.host().orElse(cluster.self()));
     }
 
@@ -222,7 +225,7 @@ cluster.report().describeStoppedServices().ifPresent(lines::add);
     }
 
     private String title(Finding mainProblem) {
-        
+
         if (cluster.isRepaired(history) && OpenProblems.isMissingService(mainProblem)) {
             List<String> missing = problems.stream()
                     .filter(OpenProblems::isMissingService)

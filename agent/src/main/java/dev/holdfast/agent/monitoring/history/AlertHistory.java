@@ -59,13 +59,14 @@ public record AlertHistory(
      * @param incidentStart the time after which the events of the latest incident were written
      * @param firstSent when the first message about that incident was sent
      */
-    private record Deliveries(DeliveryReceipt last, long lastSent, long incidentStart, long firstSent, Set<Integer> sentNoticeIds) {}
+    private record Deliveries(
+            DeliveryReceipt last, long lastSent, long incidentStart, long firstSent, Set<Integer> sentNoticeIds) {}
 
     private static Deliveries replayReceipts(Timeline timeline, String receiver) {
         DeliveryReceipt last = DeliveryReceipt.INITIAL;
         long lastSent = 0;
         long incidentStart = 0;
-long firstSent = 0;
+        long firstSent = 0;
         Set<Integer> sentNoticeIds = new HashSet<>();
         for (LogEntry entry : timeline.entries()) {
             Optional<DeliveryReceipt> receipt = entry.event().receipt();
@@ -73,7 +74,7 @@ long firstSent = 0;
                 if (!last.hasErrors()) {
                     // No incident was open, so one can have started only after the previous message.
                     incidentStart = Math.max(lastSent, entry.logicalTime() - MAX_AGE.toMillis());
-firstSent = entry.logicalTime();
+                    firstSent = entry.logicalTime();
                 }
                 last = receipt.get();
                 lastSent = entry.logicalTime();
@@ -94,7 +95,9 @@ firstSent = entry.logicalTime();
         List<String> cutOffHosts = findCutOffHosts(timeline, incident);
         if (incidentOpen) {
             // What had ended before the alarm, such as a planned reboot, is no part of it. A failover is.
-            incident = incident.stream().filter(item -> endsOutage(item) || item.source().logicalTime() > deliveries.firstSent()).toList();
+            incident = incident.stream()
+                    .filter(item -> endsOutage(item) || item.source().logicalTime() > deliveries.firstSent())
+                    .toList();
         }
         boolean unreportedOutage = timeline.itemsAfter(unreportedSince).stream().anyMatch(AlertHistory::endsOutage);
         boolean recovering = timeline.itemsAfter(now - RECOVERY_TIME.toMillis()).stream()

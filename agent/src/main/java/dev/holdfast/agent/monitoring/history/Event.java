@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
@@ -64,7 +65,10 @@ public record Event(
         /** A {@link #TO_DO} warning has ended. */
         DONE(Level.OK),
         ERROR(Level.ERROR),
-        ERROR_OVER(Level.OK);
+        ERROR_OVER(Level.OK),
+        /** A newer version has recorded the event. */
+        @JsonEnumDefaultValue
+        UNKNOWN(Level.INFO);
 
         private final Level level;
 

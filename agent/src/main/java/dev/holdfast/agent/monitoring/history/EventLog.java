@@ -35,8 +35,11 @@ final class EventLog {
     /** Enough round trips to transfer a full log in each direction. */
     private static final int MAX_ROUND_TRIPS = 2 * MAX_ENTRIES / MAX_ENTRIES_PER_MESSAGE + 1;
 
-    /** Caps the times received from other hosts, so that the logical clock cannot overflow. */
-    private static final long MAX_CLOCK = 1L << 52;
+    /**
+     * How far a received time may be ahead of the wall clock, which may say 1970 after a boot. The limit moves on, so
+     * that new entries always come after forged ones, and evict them.
+     */
+    private static final Duration MAX_LEAD = Duration.ofDays(200 * 365);
 
     /** The smallest change of the wall clock that counts as a step rather than as measurement noise. */
     private static final Duration MIN_CLOCK_STEP = Duration.ofSeconds(2);
@@ -106,7 +109,7 @@ final class EventLog {
             lastWriteTime = advanceClock(now.wall().toEpochMilli()) + 1;
             written.add(new LogEntry(host, runId, lastWriteTime, now.wall(), clockStep, event));
         }
-        merge(written);
+        add(written);
         return written;
     }
 
@@ -121,12 +124,21 @@ final class EventLog {
     /** Advances the logical clock to at least the given time, and returns the clock's new value. */
     private long advanceClock(long atLeast) {
         long elapsedMillis = timeSource.get().since(started).toMillis();
-        clockOffset = Math.max(clockOffset, Math.clamp(atLeast, 0, MAX_CLOCK) - elapsedMillis);
+        clockOffset = Math.max(clockOffset, Math.clamp(atLeast, 0, maxTime()) - elapsedMillis);
         return Math.max(clockOffset + elapsedMillis, lastWriteTime);
     }
 
     /** Merges entries into the log, ignoring invalid ones, and evicts the oldest entries beyond the limits. */
-    synchronized void merge(List<LogEntry> newEntries) {
+    synchronized void merge(List<LogEntry> received) {
+        long maxTime = maxTime();
+        add(received.stream().filter(entry -> entry.logicalTime() <= maxTime).toList());
+    }
+
+    private long maxTime() {
+        return timeSource.get().wall().plus(MAX_LEAD).toEpochMilli();
+    }
+
+    private void add(List<LogEntry> newEntries) {
         boolean changed =
                 entries.addAll(newEntries.stream().filter(LogEntry::isValid).toList());
         if (!changed) {

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
@@ -37,6 +38,7 @@ record LocalEvent(
     /** How an event relates to other events with the same key. */
     enum Phase implements LabelledEnum {
         /** A one-off event without a duration. */
+        @JsonEnumDefaultValue
         ONE_OFF,
         /** The start of a problem, which other hosts may observe too. */
         START,

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.monitoring.history;
 
-import java.util.List;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 
 /** Finds the hosts whose silence is expected: their agent was stopped, as in a reboot or an upgrade, or has just joined. */
@@ -60,6 +60,7 @@ public final class PlannedAbsences {
     private static boolean hasStart(String host, List<Timeline.Item> items) {
         return items.stream()
                 .map(Timeline.Item::event)
-                .anyMatch(event -> event.kind() == Event.Kind.AGENT_STARTED && event.host().equals(host));
+                .anyMatch(event ->
+                        event.kind() == Event.Kind.AGENT_STARTED && event.host().equals(host));
     }
 }

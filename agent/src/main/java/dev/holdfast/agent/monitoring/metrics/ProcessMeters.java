@@ -3,7 +3,6 @@ package dev.holdfast.agent.monitoring.metrics;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.List;
 import java.util.stream.Stream;
 
 /**
@@ -38,8 +37,8 @@ final class ProcessMeters extends SnapshotMeters<AgentStatus> {
                 "Refused HTTP requests",
                 status -> rowPerKey(
                         "reason",
-                        List.of(HttpRefusal.values()),
-                        HttpRefusal::label,
+                        Stream.of(HttpRefusal.values()).map(HttpRefusal::label).toList(),
+                        label -> label,
                         status.process().httpRefusals()));
         counter(
                 registry,

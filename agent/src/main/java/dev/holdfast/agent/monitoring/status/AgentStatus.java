@@ -106,7 +106,7 @@ public record AgentStatus(
      * @param logLinesDropped the number of log lines dropped because the log's reader was too slow
      * @param fifoEventsLost the number of VRRP transitions dropped because the notify FIFO's reader was too slow
      * @param httpOpen false if the HTTP port could not be opened
-     * @param httpRefusals the numbers of refused HTTP requests, by reason; a missing reason means zero
+     * @param httpRefusals the numbers of refused HTTP requests, by the label of the reason; a missing reason means zero
      * @param failingTasks the names of the periodic tasks whose last run threw an exception
      */
     public record ProcessCounters(
@@ -116,7 +116,7 @@ public record AgentStatus(
             long fifoEventsLost,
 
             boolean httpOpen,
-            Map<HttpRefusal, Long> httpRefusals,
+            Map<String, Long> httpRefusals,
             List<String> failingTasks) {
         /** Copies the map. */
         public ProcessCounters {

@@ -7,6 +7,7 @@ import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.RootCauses;
@@ -22,7 +23,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Builds the problem list of a {@link ClusterReport} from the reports of all agents, of which the first is
@@ -155,7 +155,7 @@ public final class ClusterFindings {
         checkLeaders();
         checkAlerts();
         checkServicesInMaintenance();
-        Stream.of(SettingKey.values()).forEach(this::checkSetting);
+        SettingKey.KNOWN.forEach(this::checkSetting);
         findings.addAll(VrrpFindings.of(agents, now));
     }
 
@@ -174,6 +174,8 @@ public final class ClusterFindings {
                     "The agent on " + host + " hangs",
                     "Its event loop does not answer.",
                     "sudo systemctl restart holdfast");
+        } else if (agent.isUnreachableBecause(UnreachableReason.NOT_UNDERSTOOD)) {
+            findings.add(notUnderstood(host));
         } else if (!isMember(agent)) {
             add(
                     FindingCode.HOST_NOT_JOINED,
@@ -234,6 +236,7 @@ public final class ClusterFindings {
     private List<String> silentMembers() {
         return agents.stream()
                 .filter(other -> !other.isResponding() && isMember(other) && !isExcused(other))
+                .filter(other -> !other.isUnreachableBecause(UnreachableReason.NOT_UNDERSTOOD))
                 .map(Agent::name)
                 .sorted()
                 .toList();
@@ -382,5 +385,14 @@ public final class ClusterFindings {
                         docker swarm join-token manager   # on the one that you keep; run what it prints on the other""");
             }
         }
+    }
+
+    static Finding notUnderstood(String host) {
+        return new Finding(
+                FindingCode.AGENT_NOT_UNDERSTOOD,
+                host,
+                "The agent on " + host + " runs, but its reports can't be read",
+                "If it is a manager, that may keep Holdfast from healing the Swarm.",
+                Advice.remedy(FindingCode.AGENT_NOT_UNDERSTOOD));
     }
 }

@@ -1,13 +1,13 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.agent.runtime.text.Printable;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
@@ -172,6 +172,8 @@ public record ClusterReport(
         MAINTENANCE,
         /** The agent was stopped in the last minutes, or its host has just joined. */
         EXPECTED_BACK,
+        /** The agent answers, but this version cannot read its status. */
+        NOT_UNDERSTOOD,
         /** This host cannot connect to the agent, but the agent's heartbeats still arrive. */
         ONE_WAY
     }
@@ -200,6 +202,7 @@ public record ClusterReport(
         List<Agent> silent = agents.stream()
                 .filter(agent -> !agent.isResponding()
                         && ClusterFindings.isMember(agent)
+                        && !agent.isUnreachableBecause(UnreachableReason.NOT_UNDERSTOOD)
                         && !agent.isUnreachableBecause(UnreachableReason.NOT_STARTED))
                 .toList();
         return agents.stream()
@@ -276,7 +279,7 @@ public record ClusterReport(
                 .anyMatch(lostHostFindings().toList()::contains);
         lostHostsTitle().filter(_ -> hostsAreLost).ifPresent(title -> text.add(title + "."));
         TextFormat.firstFew(others.stream()).forEach(text::add);
-describeStoppedServices().ifPresent(text::add);
+        describeStoppedServices().ifPresent(text::add);
         if (hostsAreLost && !hasOneWayHost() && agents.getFirst().isResponding()) {
             text.add("Switch on " + TextFormat.joinWithAnd(lostHosts()) + ".");
         }
@@ -285,13 +288,18 @@ describeStoppedServices().ifPresent(text::add);
 
     /** Names the services that were lost with the quorum. Without a leader, no finding can. */
     public Optional<String> describeStoppedServices() {
-        List<SwarmReport> views = agents.stream().flatMap(agent -> agent.swarm().stream()).toList();
+        List<SwarmReport> views =
+                agents.stream().flatMap(agent -> agent.swarm().stream()).toList();
         if (views.stream().anyMatch(swarm -> swarm.is(SwarmState.HAS_LEADER))) {
             return Optional.empty();
         }
-        return views.stream().filter(swarm -> swarm.is(SwarmState.NO_LEADER))
-                .flatMap(swarm -> swarm.services().stream()).map(ServicesReport::missing).filter(names -> !names.isEmpty())
-                .findFirst().map(names -> Printable.shortLine("Not running: " + String.join(", ", names) + "."));
+        return views.stream()
+                .filter(swarm -> swarm.is(SwarmState.NO_LEADER))
+                .flatMap(swarm -> swarm.services().stream())
+                .map(ServicesReport::missing)
+                .filter(names -> !names.isEmpty())
+                .findFirst()
+                .map(names -> Printable.shortLine("Not running: " + String.join(", ", names) + "."));
     }
 
     /** Returns all agents except the local one. */

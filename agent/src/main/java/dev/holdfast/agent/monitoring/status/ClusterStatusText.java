@@ -108,7 +108,8 @@ public final class ClusterStatusText {
         if (agent.isUnreachableBecause(ClusterReport.UnreachableReason.EXPECTED_BACK)) {
             return "away, and expected back";
         }
-        if (agent.isUnreachableBecause(ClusterReport.UnreachableReason.NOT_STARTED)) {
+        if (agent.isUnreachableBecause(ClusterReport.UnreachableReason.NOT_STARTED)
+                || agent.isUnreachableBecause(ClusterReport.UnreachableReason.NOT_UNDERSTOOD)) {
             return agent.error().orElse("");
         }
         if (!agent.isResponding()) {

@@ -54,8 +54,7 @@ public record ForceStatus(
      *
      * @param address the probed address; empty if it could not be determined
      */
-    public record WitnessStatus(
-            String name, Optional<String> address, boolean answers) {
+    public record WitnessStatus(String name, Optional<String> address, boolean answers) {
         static WitnessStatus of(Witness.ProbeResult probe) {
             return new WitnessStatus(
                     probe.witness().toString(),

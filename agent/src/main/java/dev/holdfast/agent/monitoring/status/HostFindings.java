@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -91,6 +92,10 @@ public final class HostFindings {
         checkHooksAndAlerts();
         checkProcess(status.process());
         status.healing().ifPresent(this::checkSwarm);
+        status.healing().stream()
+                .flatMap(healing -> healing.round().world().peerReports(KnownPeers.PRESENCE_TIMEOUT).stream())
+                .filter(report -> !report.isUnderstood())
+                .forEach(report -> problems.add(ClusterFindings.notUnderstood(report.agent())));
 
         TaskMap taskMap = status.healing()
                 .map(healing -> healing.round().world())

@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.status;
 
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
+import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -140,6 +141,7 @@ public record InstanceReport(
 
     /** How adverts are addressed. */
     public enum TransportMode implements LabelledEnum {
+        @JsonEnumDefaultValue
         MULTICAST,
         UNICAST
     }

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.status;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Instant;
@@ -15,11 +14,7 @@ import java.util.Optional;
  * @param explanation the reason and its details, as text for operators
  * @param waitingUntil the earliest time at which the decision can change, if the rule is waiting
  */
-public record PlanReport(
-        PlanKind plan,
-        Optional<Reason> reason,
-        String explanation,
-        Optional<Instant> waitingUntil) {
+public record PlanReport(PlanKind plan, Optional<Reason> reason, String explanation, Optional<Instant> waitingUntil) {
 
     static PlanReport of(Plan plan) {
         Optional<Instant> waitingUntil =

@@ -38,8 +38,9 @@ public record PlannedWork(boolean inMaintenance, List<Member> members, Set<Strin
                 .toList();
         List<Finding> result = new ArrayList<>();
         for (Finding finding : findings) {
-            boolean lacksTasks = finding.code() == FindingCode.WAITS_FOR_HOST || finding.code() == FindingCode.SERVICES_DEGRADED;
-if (lacksTasks && waitsForAnyOf(finding.subject(), away, taskMap)) {
+            boolean lacksTasks =
+                    finding.code() == FindingCode.WAITS_FOR_HOST || finding.code() == FindingCode.SERVICES_DEGRADED;
+            if (lacksTasks && waitsForAnyOf(finding.subject(), away, taskMap)) {
                 result.add(finding.asNote().withRemedy(List.of()));
             } else if (!isExpected(finding, silentNodes)) {
                 result.add(finding);

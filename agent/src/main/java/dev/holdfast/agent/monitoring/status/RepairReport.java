@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.status;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.swarm.core.plan.Action;
@@ -18,14 +17,10 @@ import java.util.stream.Stream;
  * @param rules the current decision of each rule
  * @param resultsByAction how often each action, by label, has succeeded and failed since the agent started
  */
-public record RepairReport(
-        List<RuleStatus> rules,
-        Map<String, Map<Result, Long>> resultsByAction) {
+public record RepairReport(List<RuleStatus> rules, Map<String, Map<Result, Long>> resultsByAction) {
 
     /** The label of one of the {@link Rules}, and its current decision. */
-    public record RuleStatus(
-            String name,
-            @JsonUnwrapped PlanReport decision) {}
+    public record RuleStatus(String name, @JsonUnwrapped PlanReport decision) {}
 
     static RepairReport of(HealerStatus healer) {
         List<RuleStatus> rules = Stream.of(Rules.values())

@@ -3,7 +3,6 @@ package dev.holdfast.agent.monitoring.status;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Excerpt;
@@ -39,9 +38,7 @@ public record ServicesReport(
      */
     @JsonInclude(NON_ABSENT)
     public record OutageEstimate(
-            Optional<Integer> running,
-            Optional<Integer> localContainers,
-            List<String> expectedBack) {
+            Optional<Integer> running, Optional<Integer> localContainers, List<String> expectedBack) {
         static final OutageEstimate EMPTY = new OutageEstimate(Optional.empty(), Optional.empty(), List.of());
     }
 

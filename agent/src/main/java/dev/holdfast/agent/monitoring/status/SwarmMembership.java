@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.status;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
@@ -32,10 +31,7 @@ public record SwarmMembership(
     private static final int MAX_NODES = 100;
 
     /** A node as {@code docker node inspect} identifies it. */
-    public record Node(
-            String id,
-            Optional<String> hostname,
-            Optional<String> address) {}
+    public record Node(String id, Optional<String> hostname, Optional<String> address) {}
 
     /** The serializable form of a {@link Manager}, with its Raft endpoint as {@code host:port}. */
     public record ManagerStatus(

@@ -20,7 +20,6 @@ import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;

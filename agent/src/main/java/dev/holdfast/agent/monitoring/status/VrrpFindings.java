@@ -133,7 +133,9 @@ final class VrrpFindings {
     private void checkSuccessor(AddressGroup group) {
         // A host whose heartbeats still arrive may be a working BACKUP, although its report is missing.
         boolean mayHaveSuccessor = !group.successors().isEmpty()
-                || agents.stream().anyMatch(agent -> agent.isUnreachableBecause(UnreachableReason.ONE_WAY));
+                || agents.stream()
+                        .anyMatch(agent -> agent.isUnreachableBecause(UnreachableReason.ONE_WAY)
+                                || agent.isUnreachableBecause(UnreachableReason.NOT_UNDERSTOOD));
         if (group.membersIn(VrrpState.MASTER).size() == 1 && agents.size() > 1 && !mayHaveSuccessor) {
             add(
                     FindingCode.NOBODY_TAKES_OVER,

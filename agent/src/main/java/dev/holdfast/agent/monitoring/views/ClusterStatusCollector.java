@@ -81,7 +81,8 @@ public final class ClusterStatusCollector {
         try {
             return Agent.responding(peer.host(), ReportCodec.readPeerReport(name, document.json()), skewSeconds);
         } catch (IOException e) {
-            return Agent.unreachable(peer.host(), peer.name(), "its status can't be read");
+            return Agent.unreachable(peer.host(), peer.name(), "its status can't be read")
+                    .withUnreachableReason(UnreachableReason.NOT_UNDERSTOOD);
         }
     }
 

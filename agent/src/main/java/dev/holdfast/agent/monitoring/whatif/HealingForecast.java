@@ -22,11 +22,7 @@ import java.util.function.BiFunction;
  * @param text the forecast as a sentence for operators
  */
 public record HealingForecast(
-        Optional<String> host,
-        Verdict plan,
-        Optional<Reason> reason,
-        long afterSeconds,
-        String text) {
+        Optional<String> host, Verdict plan, Optional<Reason> reason, long afterSeconds, String text) {
     private static final HealingForecast WITHOUT_MASTER = new HealingForecast(
             Optional.empty(),
             Verdict.NOTHING_TO_DO,

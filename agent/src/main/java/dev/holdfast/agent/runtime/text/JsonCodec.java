@@ -1,5 +1,6 @@
 package dev.holdfast.agent.runtime.text;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonFactory;
@@ -25,10 +26,13 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
-import dev.holdfast.swarm.core.address.ServiceAddress;
+import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.host.EnumDefaults;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.policy.RiseFall;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -56,7 +60,7 @@ public final class JsonCodec {
             .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
             .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
             .addModule(new Jdk8Module())
-            
+            .addModule(new EnumDefaults(VrrpState.FAULT, TrackerKind.CHECK, RiseFall.State.UNKNOWN))
             .addModule(convert(Instant.class, String.class, Instant::toString, JsonCodec::parseInstant))
             .addModule(convert(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis))
             .addModule(convert(Finding.class, Problem.class, Problem::of, Problem::finding))
@@ -151,7 +155,6 @@ public final class JsonCodec {
                 });
     }
 
-
     /** The JSON form of a {@link Finding}, as documented for users. {@code folded} has the keys of the minor effects. */
     record Problem(
             String code,
@@ -211,6 +214,14 @@ public final class JsonCodec {
             return Stream.of(values)
                     .map(value -> value instanceof LabelledEnum labelled ? labelled.label() : value.name())
                     .toArray(String[]::new);
+        }
+
+        /** Reads an unknown constant of an optional component as absent. */
+        @Override
+        public JsonFormat.Value findFormat(Annotated member) {
+            return member.getRawType() == Optional.class
+                    ? JsonFormat.Value.empty().withFeature(JsonFormat.Feature.READ_UNKNOWN_ENUM_VALUES_AS_NULL)
+                    : super.findFormat(member);
         }
 
         /** Returns two policies: the first for a missing or null component, the second for nulls within it. */

@@ -3,8 +3,6 @@ package dev.holdfast.agent.cli.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.Fixtures;
-import dev.holdfast.config.script.UnsafeScriptPath;
-import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
@@ -205,5 +203,4 @@ class DoctorChecksTest {
         assertThat(HostInspector.parseKeepalivedConfigPath(commandLine.replace(' ', '\0')))
                 .isEqualTo(expected);
     }
-
 }

@@ -277,11 +277,11 @@ class PeerMessengerTest {
         awaitReportsFrom(agent("a"), "b", "c");
         agent("c").close();
         await().atMost(TIMEOUT)
-                .until(() -> agent("a").status().peers().stream()
+                .until(() -> agent("a").status().agents().stream()
                         .anyMatch(peer -> peer.name().equals(Optional.of("c"))
                                 && !peer.connected()
                                 && peer.connectionError().isPresent()));
-        assertThat(agent("a").status().peers())
+        assertThat(agent("a").status().agents())
                 .filteredOn(peer -> peer.name().equals(Optional.of("b")))
                 .singleElement()
                 .satisfies(peer -> {

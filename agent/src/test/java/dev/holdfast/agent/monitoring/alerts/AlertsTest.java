@@ -72,7 +72,8 @@ class AlertsTest {
 
     /** Returns a webhook whose URL has credentials (me, p@ss) and a secret path. */
     private static Webhook webhookOnPort(int port, Format format) {
-        return new Webhook(URI.create("http://me:p%40ss@127.0.0.1:" + port + "/hush?a=%2F"), format);
+        return new Webhook(
+                URI.create("http://me:p%40ss@127.0.0.1:" + port + "/hush?a=%2F"), format, /* shared= */ false);
     }
 
     private Webhook webhook(Format format) {
@@ -166,5 +167,15 @@ class AlertsTest {
                     .isEmpty();
             assertThat(alerts.status().failing()).isEqualTo(Map.of("alerts.command", "exit status 7 [command-failed]"));
         }
+    }
+
+    @Test
+    void postsNothingToLoopbackForTheCluster() throws InterruptedException {
+        Webhook shared = new Webhook(webhook(Format.JSON).url(), Format.JSON, /* shared= */ true);
+
+        assertThat(AlertSender.send(shared, message("x"), TIMEOUT).orElseThrow())
+                .hasToString(
+                        "only alerts.url in a host's own file may name loopback or Docker's ports (2375 to 2377) [restricted]");
+        assertThat(requests).isEmpty();
     }
 }

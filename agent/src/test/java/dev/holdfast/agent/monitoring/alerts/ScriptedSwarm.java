@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeRole;
@@ -173,7 +174,8 @@ public final class ScriptedSwarm {
                     Optional.of(node.id()).filter(_ -> state != TaskState.PENDING),
                     1,
                     desired,
-                    state,
+                    // A task that sits out its restart delay is reported so, even if no node would take it.
+                    desired == TaskState.READY ? TaskState.WAITING : state,
                     switch (state) {
                         case FAILED -> Optional.of("task: non-zero exit (1)");
                         case PENDING ->
@@ -191,7 +193,7 @@ public final class ScriptedSwarm {
 
         private void replaceTask(TaskState end) {
             setTask(TaskState.SHUTDOWN, end);
-            addTask(TaskState.RUNNING, TaskState.PENDING);
+            addTask(nightly && !node.drained ? TaskState.READY : TaskState.RUNNING, TaskState.PENDING);
             schedule();
         }
 
@@ -207,7 +209,7 @@ public final class ScriptedSwarm {
 
         private void schedule() {
             SwarmTask task = tasks.getLast();
-            if (task.state() == TaskState.PENDING) {
+            if (task.nodeId().isEmpty()) {
                 Stream.concat(Stream.of(node), nodes.stream())
                         .filter(this::mayRunOn)
                         .findFirst()
@@ -239,7 +241,12 @@ public final class ScriptedSwarm {
                     /* updating= */ false,
                     hasData,
                     /* oneShot= */ false,
-                    SwarmService.Template.of(constraints));
+                    new SwarmService.Template(
+                            constraints,
+                            List.of(),
+                            Placements.Resources.ZERO,
+                            /* onePerNode= */ false,
+                            /* sharedData= */ false));
         }
     }
 
@@ -408,7 +415,9 @@ public final class ScriptedSwarm {
                                         service.name,
                                         service.name,
                                         self.id(),
-                                        false))
+                                        false,
+                                        DataLocation.NONE,
+                                        /* hasAnonymousVolume= */ false))
                                 .toList());
                     case Query.ListClaimants _ -> new ApiReply.Ok<>(self.claimants);
                     case Query.CheckServicesAsClient _, Query.ListStandaloneContainers _, Query.FindDroppedChanges _ ->

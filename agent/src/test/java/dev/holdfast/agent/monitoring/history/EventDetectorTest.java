@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.history.Event.Kind;
 import dev.holdfast.agent.monitoring.status.WorldFixtures;
+import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -441,7 +442,12 @@ class EventDetectorTest {
                 /* updating= */ false,
                 /* localData= */ true,
                 /* oneShot= */ false,
-                SwarmService.Template.of(List.of(SwarmService.constraintFor("b"))));
+                new SwarmService.Template(
+                        List.of(SwarmService.constraintFor("b")),
+                        List.of(),
+                        Placements.Resources.ZERO,
+                        /* onePerNode= */ false,
+                        /* sharedData= */ false));
         return new TaskMap.Service(
                 spec,
                 /* runningOn= */ Set.of(),

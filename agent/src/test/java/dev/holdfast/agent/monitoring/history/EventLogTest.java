@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -232,5 +233,26 @@ class EventLogTest {
 
     private static String texts(Timeline timeline) {
         return timeline.events().stream().map(Event::text).collect(Collectors.joining("; "));
+    }
+
+    /** Once a new token has shut the forger out, the history must go on. */
+    @ParameterizedTest
+    @ValueSource(longs = {4_000_000_000_000L, 1L << 52, Long.MAX_VALUE - EventLog.MAX_ENTRIES})
+    void recordsAndReplicatesAfterReceiptsFromTheFarFuture(long time) {
+        EventLog victim = newLog("a");
+        EventLog other = newLog("b");
+        LocalEvent forged = LocalEvent.delivered("alerts.url", DeliveryReceipt.INITIAL);
+        for (int i = 0; i < EventLog.MAX_ENTRIES; i++) {
+            LogEntry entry = new LogEntry("ghost" + i % 4, "forged", time + i, NOON, Duration.ZERO, forged);
+            victim.handleSync(new EventLog.SyncMessage(time, Map.of(), List.of(entry)));
+        }
+        DeliveryReceipt real = new DeliveryReceipt(Set.of(7), Set.of(), /* hasErrors= */ true);
+
+        victim.write("a", List.of(oneOff("Later"), LocalEvent.delivered("alerts.url", real)));
+        now = now.plus(Duration.ofSeconds(1));
+        sync(victim, other);
+
+        assertThat(other.timeline().events()).map(Event::text).containsExactly("Later.");
+        assertThat(other.alertHistory("alerts.url").lastReceipt()).isEqualTo(real);
     }
 }

@@ -102,7 +102,7 @@ final class SampleAgentStatus {
                         /* logLinesDropped= */ 3,
                         /* fifoEventsLost= */ 4,
                         /* httpOpen= */ true,
-                        Map.of(HttpRefusal.SLOW_READER, 6L),
+                        Map.of(HttpRefusal.SLOW_READER.label(), 6L),
                         /* failingTasks= */ List.of()),
                 /* serviceRouters= */ List.of());
     }

@@ -48,7 +48,7 @@ public final class Reports {
 
     /** Adds the missing required fields to the JSON of a {@link SwarmReport}, in place. */
     public static JsonNode withSwarmDefaults(JsonNode swarm) {
-        return addDefaults(swarm, "{'policy': 'guarded', 'plan': 'nothing-to-do', 'lineage': {}}");
+        return addDefaults(swarm, "{'policy': 'guarded', 'plan': 'nothing-to-do', 'stateVersion': {}}");
     }
 
     /**

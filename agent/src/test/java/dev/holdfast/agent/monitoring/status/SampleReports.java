@@ -60,7 +60,7 @@ final class SampleReports {
                         /* logLinesDropped= */ 3,
                         /* fifoEventsLost= */ 4,
                         /* httpOpen= */ true,
-                        Map.of(HttpRefusal.SLOW_READER, 5L),
+                        Map.of(HttpRefusal.SLOW_READER.label(), 5L),
                         List.of("history"))),
                 new HostReport.Network(List.of("10.0.0.1"), Map.of("eth0", List.of("10.0.0.1/24"))));
     }

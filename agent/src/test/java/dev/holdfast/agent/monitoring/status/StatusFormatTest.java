@@ -6,12 +6,9 @@ import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.monitoring.history.Description;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.runtime.text.JsonCodec;
-import dev.holdfast.swarm.core.address.ServiceAddress;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -48,5 +45,4 @@ class StatusFormatTest {
                 .toList();
         return new ControlCommands.HistoryResponse(events, List.of(SampleReports.problem()));
     }
-
 }

@@ -90,7 +90,12 @@ class WhatIfTest {
                 /* updating= */ false,
                 localData,
                 oneShot,
-                SwarmService.Template.of(List.of()));
+                new SwarmService.Template(
+                        List.of(),
+                        List.of(),
+                        Placements.Resources.ZERO,
+                        /* onePerNode= */ false,
+                        /* sharedData= */ false));
     }
 
     /** Returns the forecast, as JSON, for the loss of the given hosts, networks or witnesses, separated by spaces. */

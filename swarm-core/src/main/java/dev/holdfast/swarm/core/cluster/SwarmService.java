@@ -82,18 +82,7 @@ public record SwarmService(
             List<String> architectures,
             Placements.Resources reserved,
             boolean onePerNode,
-            boolean sharedData) {
-
-        /** Returns a template with these constraints and Docker's defaults otherwise. */
-        public static Template of(List<String> constraints) {
-            return new Template(
-                    constraints,
-                    List.of(),
-                    Placements.Resources.ZERO,
-                    /* onePerNode= */ false,
-                    /* sharedData= */ false);
-        }
-    }
+            boolean sharedData) {}
 
     /**
      * A port that is published to clients outside the Swarm.

@@ -27,12 +27,6 @@ public record TaskContainer(
         DataLocation data,
         boolean hasAnonymousVolume) {
 
-    /** Creates a container without mounts. */
-    public TaskContainer(
-            String container, String taskId, String serviceId, String service, String nodeId, boolean paused) {
-        this(container, taskId, serviceId, service, nodeId, paused, DataLocation.NONE, false);
-    }
-
     /** Returns where each service stores its data, by service id. Services without data are omitted. */
     public static Map<String, DataLocation> dataByService(List<TaskContainer> containers) {
         return containers.stream()

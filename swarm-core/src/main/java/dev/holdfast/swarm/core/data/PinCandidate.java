@@ -67,8 +67,9 @@ public record PinCandidate(
         Optional<TaskMap.Service> service = taskMap.findService(spec.name());
         DataNodes data = service.map(taskMap::dataNodesOf).orElse(DataNodes.EMPTY);
         boolean atRisk = service.filter(placed -> DataRisk.needsConstraint(placed, taskMap))
-.filter(placed -> !spec.oneShot() || taskMap.isRunning(placed)).isPresent();
-Status status = classify(spec, atRisk, data);
+                .filter(placed -> !spec.oneShot() || taskMap.isRunning(placed))
+                .isPresent();
+        Status status = classify(spec, atRisk, data);
         List<String> hosts =
                 Stream.concat(data.current().stream(), data.former().stream()).toList();
         Optional<String> pin = status.needsPin() && hosts.size() == 1
@@ -77,7 +78,6 @@ Status status = classify(spec, atRisk, data);
         return new PinCandidate(
                 spec.id(), spec.name(), status, hosts, spec.template().constraints(), pin, details);
     }
-
 
     private static Status classify(SwarmService spec, boolean atRisk, DataNodes data) {
         if (!atRisk) {
@@ -96,13 +96,14 @@ Status status = classify(spec, atRisk, data);
             return Status.MOVED;
         }
         if (spec.updating()) {
-return Status.UPDATING;
-}
+            return Status.UPDATING;
+        }
         return isEntryPoint(spec) ? Status.ENTRY_POINT : Status.AT_RISK;
     }
 
     /** Returns whether the service publishes an entry port or claims an address. */
     public static boolean isEntryPoint(SwarmService spec) {
-        return spec.addressLabel().isPresent() || spec.ports().stream().anyMatch(port -> ENTRY_PORTS.contains(port.port()));
+        return spec.addressLabel().isPresent()
+                || spec.ports().stream().anyMatch(port -> ENTRY_PORTS.contains(port.port()));
     }
 }

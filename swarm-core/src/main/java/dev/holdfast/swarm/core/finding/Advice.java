@@ -71,7 +71,8 @@ public final class Advice {
                 "Check that the service listens on its port, and that no firewall blocks it.";
             case DATA_PINNED -> "Nothing: this ends by itself.";
             case WAITS_FOR_HOST -> "Switch on the host that has the data.";
-            case DATA_NOT_PINNED -> "Run sudo holdfast pin --all on a manager, and decide about those that it leaves out.";
+            case DATA_NOT_PINNED ->
+                "Run sudo holdfast pin --all on a manager, and decide about those that it leaves out.";
             case PIN_NOT_IN_STACK_FILE -> "Add the lines that sudo holdfast pin prints on a manager, and deploy.";
             case DATA_LEFT_BEHIND -> "Tie the service to the host that has its data, with a placement constraint.";
             case PORT_NOT_AT_VIP -> "Make the service global, or give it an address of its own.";
@@ -86,6 +87,7 @@ public final class Advice {
             case RESTART_PENDING -> "Not urgent: restart Docker on that host once all managers are back.";
             case ADDRESS_UNUSABLE -> "Remove the address, and allow it again on that host.";
             case SCRIPT_NOT_RUN -> "Remove the force from that hook: Holdfast repairs the Swarm itself.";
+            case AGENT_NOT_UNDERSTOOD -> "Install the same version of Holdfast on all hosts.";
             case NO_TOKEN -> "Create a token on one host, and let the others join.";
             case CHECK_FAILED ->
                 "This is a bug in Holdfast. Please report it, with the output of journalctl -u holdfast.";

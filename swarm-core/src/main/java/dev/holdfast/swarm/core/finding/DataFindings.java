@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.core.finding;
 
-import dev.holdfast.swarm.core.data.PinCandidate;
-import java.util.Comparator;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -12,8 +10,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.data.DataRisk;
-import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.data.PinCandidate;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;
@@ -21,8 +18,8 @@ import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +38,6 @@ public final class DataFindings {
 
     /** Maximum number of detailed findings per code. Further subjects are listed in one summary finding. */
     private static final int MAX_DETAILED_FINDINGS = 20;
-
 
     private DataFindings() {}
 
@@ -100,10 +96,14 @@ public final class DataFindings {
     }
 
     private static Optional<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
-        List<DataRisk> risks = DataRisk.findAll(taskMap).stream().filter(risk -> risk.mayMoveTo(taskMap.nodes().keySet(), taskMap)).toList();
-// The pin of a heal ends, so it does not end the warning.
-Stream<SwarmService> pinnedByHeal = taskMap.services().stream().map(TaskMap.Service::spec).filter(SwarmService::isPinned);
-List<SwarmService> services = Stream.concat(risks.stream().map(DataRisk::spec), pinnedByHeal).sorted(Comparator.comparing(SwarmService::name))
+        List<DataRisk> risks = DataRisk.findAll(taskMap).stream()
+                .filter(risk -> risk.mayMoveTo(taskMap.nodes().keySet(), taskMap))
+                .toList();
+        // The pin of a heal ends, so it does not end the warning.
+        Stream<SwarmService> pinnedByHeal =
+                taskMap.services().stream().map(TaskMap.Service::spec).filter(SwarmService::isPinned);
+        List<SwarmService> services = Stream.concat(risks.stream().map(DataRisk::spec), pinnedByHeal)
+                .sorted(Comparator.comparing(SwarmService::name))
                 .toList();
         if (services.isEmpty()) {
             return Optional.empty();
@@ -111,16 +111,24 @@ List<SwarmService> services = Stream.concat(risks.stream().map(DataRisk::spec), 
         // The subject changes with the list, so that a further service gets a message of its own.
         String subject = services.size() == 1 ? services.getFirst().name() : services.size() + " services";
         String title = subject + (services.size() == 1 ? " is not tied to its data" : " are not tied to their data");
-        String detail = "Any reboot, crash or update can start these without their data: " + names(services.stream()) + ".";
-        String unpinnable = names(risks.stream().filter(risk -> risk.pin().isEmpty())
-                .map(DataRisk::spec));
+        String detail =
+                "Any reboot, crash or update can start these without their data: " + names(services.stream()) + ".";
+        String unpinnable =
+                names(risks.stream().filter(risk -> risk.pin().isEmpty()).map(DataRisk::spec));
         if (!unpinnable.isEmpty()) {
             detail += " A heal could not protect " + unpinnable + ", so Holdfast may not heal a lost quorum by itself.";
         }
         List<String> names = services.stream().map(SwarmService::name).toList();
-        boolean allAreLeftOut = world.workload().stream().flatMap(workload -> workload.services().stream())
-                .filter(PinCandidate::isEntryPoint).map(SwarmService::name).toList().containsAll(names);
-        String remedy = allAreLeftOut ? "sudo holdfast pin " + String.join(" ", names) + "   # or label what may start empty holdfast.data=movable" : "sudo holdfast pin --all";
+        boolean allAreLeftOut = world.workload().stream()
+                .flatMap(workload -> workload.services().stream())
+                .filter(PinCandidate::isEntryPoint)
+                .map(SwarmService::name)
+                .toList()
+                .containsAll(names);
+        String remedy = allAreLeftOut
+                ? "sudo holdfast pin " + String.join(" ", names)
+                        + "   # or label what may start empty holdfast.data=movable"
+                : "sudo holdfast pin --all";
         return Optional.of(new Finding(FindingCode.DATA_NOT_PINNED, subject, title, detail, remedy));
     }
 
@@ -140,7 +148,6 @@ List<SwarmService> services = Stream.concat(risks.stream().map(DataRisk::spec), 
                 "sudo holdfast pin   # prints the lines"));
     }
 
-
     private static Stream<Finding> truncate(List<Finding> findings) {
         List<String> omittedSubjects = findings.stream()
                 .skip(MAX_DETAILED_FINDINGS)
@@ -156,7 +163,6 @@ List<SwarmService> services = Stream.concat(risks.stream().map(DataRisk::spec), 
                 new Finding(last.code(), Finding.SWARM, omittedSubjects.size() + " more are affected", text, List.of());
         return Stream.concat(findings.stream().limit(MAX_DETAILED_FINDINGS), Stream.of(summary));
     }
-
 
     private static String names(Stream<SwarmService> services) {
         return Excerpt.join(", ", services.map(SwarmService::name).toList());

@@ -1,8 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.reason.LabelledEnum;
-import java.util.Arrays;
-import java.util.Locale;
 
 /**
  * The kinds of problem that a {@link Finding} can report. The status, the web page, {@code holdfast doctor} and
@@ -28,6 +26,8 @@ public enum FindingCode implements LabelledEnum {
     INSTANCE_FAULT(Severity.WARNING, Scope.HOST),
     /** A host of the cluster does not answer. */
     HOST_UNREACHABLE(Severity.ERROR),
+    /** Another agent answers, but this version can't read its reports. If it is a manager's, this host does not heal. */
+    AGENT_NOT_UNDERSTOOD(Severity.WARNING),
     /** The Swarm or the configuration names a host whose agent has never answered. */
     HOST_NOT_JOINED(Severity.WARNING),
     /** Some services can run only on a host that is in maintenance. */
@@ -169,6 +169,8 @@ public enum FindingCode implements LabelledEnum {
     DOCKER_SOCKET_MISSING(Severity.WARNING, Scope.DOCTOR),
     /** Docker's socket may not be used, or nobody listens there. */
     DOCKER_SOCKET_REFUSED(Severity.ERROR, Scope.DOCTOR),
+    /** With Docker's default snapshot interval, a force waits for an election. */
+    SNAPSHOT_INTERVAL_LONG(Severity.NOTE, Scope.DOCTOR),
     /** A capability is missing without which the agent can't run. */
     CAPABILITY_MISSING(Severity.ERROR, Scope.DOCTOR),
     /** Real-time scheduling is configured but not permitted. */
@@ -190,7 +192,6 @@ public enum FindingCode implements LabelledEnum {
         WARNING,
         /** A reminder, or something expected. It is shown, but sends no message and fails no check. */
         NOTE
-
     }
 
     /** Where a finding is detected, which determines whether reports from several hosts describe the same problem. */
@@ -211,10 +212,9 @@ public enum FindingCode implements LabelledEnum {
     }
 
     FindingCode(Severity severity, Scope scope) {
-                this.severity = severity;
+        this.severity = severity;
         this.scope = scope;
     }
-
 
     /** Returns whether clients of the subject get no answer for as long as such a finding lasts. */
     public boolean isOutage() {
@@ -232,12 +232,10 @@ public enum FindingCode implements LabelledEnum {
 
     /** Returns the code with the given label, or {@link #OTHER} if this version does not know the label. */
     public static FindingCode fromLabel(String label) {
-        return LabelledEnum.parse(FindingCode.class, label)
-                .orElse(OTHER);
+        return LabelledEnum.parse(FindingCode.class, label).orElse(OTHER);
     }
 
     public Severity severity() {
         return severity;
     }
-
 }

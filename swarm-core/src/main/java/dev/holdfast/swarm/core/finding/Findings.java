@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.finding;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.gate.Round;
-import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.Recovery;
@@ -57,7 +56,8 @@ public final class Findings {
                         FindingCode.CHECK_FAILED,
                         host,
                         "Holdfast can't check for some problems on " + host,
-                        "The reason: " + Plan.internalError(e).explanation() + ".", Advice.remedy(FindingCode.CHECK_FAILED)));
+                        "The reason: " + Plan.internalError(e).explanation() + ".",
+                        Advice.remedy(FindingCode.CHECK_FAILED)));
             }
         }
         round.plans()
@@ -81,7 +81,6 @@ public final class Findings {
         }
         return findings;
     }
-
 
     /** Reports a rule that keeps refusing its repair. */
     private static Optional<Finding> checkRefusal(Rules rule, Plan plan, World world, String host) {

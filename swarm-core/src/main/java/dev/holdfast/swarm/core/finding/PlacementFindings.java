@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.finding;
 
-import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.world.DataNodes;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
@@ -42,8 +42,10 @@ final class PlacementFindings {
             if (!dataHosts.former().isEmpty()) {
                 findings.add(movedFinding(service.spec(), dataHosts, taskMap));
             }
-            
-            if (isWaitingForHost(service, taskMap) && !availableHosts.containsAll(dataHosts.current()) && !isBetweenRuns(service.spec(), world)) {
+
+            if (isWaitingForHost(service, taskMap)
+                    && !availableHosts.containsAll(dataHosts.current())
+                    && !isBetweenRuns(service.spec(), world)) {
                 findings.add(waitingFinding(service.spec(), dataHosts.current().getFirst(), taskMap));
             } else if (service.spec().isPinned()) {
                 findings.add(pinnedFinding(service.spec()));
@@ -193,7 +195,9 @@ final class PlacementFindings {
     }
 
     private static boolean isBetweenRuns(SwarmService spec, World world) {
-        return world.workload().stream().flatMap(workload -> workload.tasks().stream())
-                .anyMatch(task -> task.state() == TaskState.WAITING && task.serviceId().equals(spec.id()));
+        return world.workload().stream()
+                .flatMap(workload -> workload.tasks().stream())
+                .anyMatch(task ->
+                        task.state() == TaskState.WAITING && task.serviceId().equals(spec.id()));
     }
 }

@@ -319,14 +319,26 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                 .map(cached -> fetchedReport(cached, world).orElse(cached))
                 .filter(report -> report.healing().intent().isPresent())
                 .min(Comparator.comparing(AgentReport::nodeId, SwarmNode.ID_ORDER))
-                .map(contender -> waitFor(contender, world));
+                .map(contender -> waitFor(contender, world))
+                .or(() -> proposal.action().step() == Action.Step.BEGINS ? checkUnderstood(world) : Optional.empty());
+    }
+
+    /** An unreadable report may tell of a leader or of an action. It lacks the address that would identify a manager. */
+    private static Optional<Plan> checkUnderstood(World world) {
+        boolean allManagersIdentified = Manager.endpoints(world.membership().others())
+                .allMatch(manager -> world.peers().agentAt(manager).isPresent());
+        return world.peerReports(SwarmSnapshot.MAX_AGE).stream()
+                .filter(report ->
+                        !report.isUnderstood() && (!allManagersIdentified || world.isManagerAgent(report.agent())))
+                .findFirst()
+                .map(report -> new Plan.Refuse(Reason.AGENT_NOT_UNDERSTOOD, report.agent()));
     }
 
     private static Plan waitFor(AgentReport contender, World world) {
         boolean contenderHasPriority = SwarmNode.ID_ORDER.compare(contender.nodeId(), world.nodeId()) < 0;
         Timestamp until = contenderHasPriority ? world.now().plus(FINAL_CHECK_MAX_AGE) : world.now();
-        Action action = contender.healing().intent().orElseThrow();
-        return new Plan.Wait(Reason.OTHER_HOST_ACTS, contender.agent() + ": " + action.label(), until);
+
+        return new Plan.Wait(Reason.OTHER_HOST_ACTS, contender.agent(), until);
     }
 
     /** Returns the peers that might act on this cluster. A stopped node has no id and may belong to any cluster. */

@@ -118,6 +118,22 @@ public record AgentReport(
                 ForceReport.EMPTY);
     }
 
+    /** Returns the stand-in for a report that can't be decoded. It tells only that the agent is alive. */
+    public static AgentReport notUnderstood(String agent) {
+        Healing blocked = new Healing(
+                /* observeOnly= */ false,
+                /* intent= */ Optional.empty(),
+                Optional.of(Reason.AGENT_NOT_UNDERSTOOD),
+                /* foreignForce= */ Optional.empty(),
+                ForceReport.EMPTY);
+        return new AgentReport(
+                agent, /* master= */ false, SwarmStatus.INITIAL, Containers.EMPTY, blocked, AddressReport.EMPTY);
+    }
+
+    public boolean isUnderstood() {
+        return !healing.blocker().equals(Optional.of(Reason.AGENT_NOT_UNDERSTOOD));
+    }
+
     public Optional<String> nodeId() {
         return swarm.nodeId();
     }

@@ -50,6 +50,9 @@ public record MemberList(
     public MemberList {
         entries = mergeByKey(entries, Member::name, Member::merge);
         addresses = mergeByKey(addresses, AllowedAddress::address, AllowedAddress::merge);
+        settings = settings.stream()
+                .filter(setting -> setting.key() != SettingKey.UNKNOWN)
+                .toList();
         settings = mergeByKey(settings, ClusterSetting::key, BinaryOperator.maxBy(ClusterSetting.OLDEST_FIRST));
     }
 

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.reason.LabelledEnum;
+import java.util.List;
 
 /**
  * The settings that {@code holdfast set} can change for the whole cluster. Every host with the cluster token can
@@ -9,7 +10,12 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
 public enum SettingKey implements LabelledEnum {
     POLICY("swarm.heal.policy"),
     WITNESSES("swarm.heal.witnesses"),
-    ALERTS("alerts.url");
+    ALERTS("alerts.url"),
+    /** A setting of a newer version, which this one ignores. */
+    UNKNOWN("");
+
+    /** The settings that this version has. */
+    public static final List<SettingKey> KNOWN = List.of(POLICY, WITNESSES, ALERTS);
 
     private final String path;
 

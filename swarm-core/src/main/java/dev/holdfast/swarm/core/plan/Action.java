@@ -155,7 +155,6 @@ public enum Action implements LabelledEnum {
         this.risks = List.of(risks);
     }
 
-
     static Action of(Operation operation) {
         return Objects.requireNonNull(BY_OPERATION_TYPE.get(operation.getClass()));
     }

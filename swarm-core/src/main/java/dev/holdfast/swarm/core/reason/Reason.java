@@ -21,6 +21,8 @@ public enum Reason implements LabelledEnum {
     INTERNAL_ERROR("this is a bug in Holdfast; please report it"),
     LIMIT_REACHED("this was done too often within an hour; check this host"),
     OTHER_HOST_ACTS("another host acts on the swarm; only one does at a time"),
+    AGENT_NOT_UNDERSTOOD("the reports of another manager's agent can't be read; give all hosts the same version"),
+    UNKNOWN("a reason that only a newer version of Holdfast knows"),
     /** An operator ran {@code holdfast heal now}. The gate skips its policy, rate limit and turn checks. */
     OPERATOR_REQUEST("an operator's order"),
 
@@ -38,11 +40,13 @@ public enum Reason implements LabelledEnum {
     /** A manager has just become reachable again, and may belong to a cluster that was forced elsewhere. */
     RETURN_GRACE("another manager has come back; if it has a leader, this node rejoins by itself"),
     /** A manager has just become unreachable. Managers close their ports for a while after a force elsewhere. */
-    MANAGER_RECENTLY_LOST("another manager answered and is silent now; it may be joining a cluster that was healed elsewhere"),
+    MANAGER_RECENTLY_LOST(
+            "another manager answered and is silent now; it may be joining a cluster that was healed elsewhere"),
     BETTER_CANDIDATE("another agent has the newer state and should heal"),
     OTHER_HOST_HEALS("this MASTER can't heal, so it has asked another host"),
     /** An unreachable manager seems to have newer Raft state, which a force on this host would discard. */
-    NEWER_STATE_UNREACHABLE("the swarm went on without this host; waiting for the manager with the newer copy to return"),
+    NEWER_STATE_UNREACHABLE(
+            "the swarm went on without this host; waiting for the manager with the newer copy to return"),
     /** The services keep running without a leader, so a force can wait. */
     SERVICES_RUN("a force would interrupt services and bring none back; waiting for the other managers"),
     /** A manager's outage is planned: a shutdown, a handover of its address, or a restart of Docker. */
@@ -76,7 +80,8 @@ public enum Reason implements LabelledEnum {
     /** Raft's files are damaged, or older than what the leader has from this node. */
     RAFT_STATE_DAMAGED("this node's copy of the swarm is damaged, or comes from an old backup"),
     /** The Raft log on disk lacks entries that this agent has already observed. */
-    RAFT_STATE_FROM_BACKUP("this node's copy of the swarm is older than what this agent has seen: it comes from a backup"),
+    RAFT_STATE_FROM_BACKUP(
+            "this node's copy of the swarm is older than what this agent has seen: it comes from a backup"),
     DISK_FULL("Docker's disk is full; until there is room, this host can't heal the swarm"),
     LIVE_RESTORE(
             "Docker has live-restore switched on; it could not start its node again after a force, a restart or a leave"),
@@ -174,7 +179,8 @@ public enum Reason implements LabelledEnum {
     /** This half of a split cluster is outdated, but still works with several managers. */
     FORK_IS_A_QUORUM("this fork has several managers that agree on a leader; swarm.heal.rejoin = force discards it"),
     /** Leaving this half of a split cluster would lose services, secrets or other objects. */
-    OBJECTS_WOULD_BE_LOST("this fork holds what the other swarm lacks or has in another form; swarm.heal.rejoin = force discards it"),
+    OBJECTS_WOULD_BE_LOST(
+            "this fork holds what the other swarm lacks or has in another form; swarm.heal.rejoin = force discards it"),
     /** The objects in the two halves of a split cluster could not be compared. */
     INVENTORY_UNKNOWN("it is not known what would be lost"),
     JOIN_AWAITS_OLD_TASKS("this node has left, and joins only after its old tasks have ended"),
@@ -183,7 +189,7 @@ public enum Reason implements LabelledEnum {
     ANOTHER_SWARM(
             "the managers to join show no certificate from the CA that this node knows; if it was rotated meanwhile, leave and join by hand"),
     JOIN_TOKEN_ROTATED("the Swarm's join token was rotated after this host saved it"),
-    JOIN_TOKEN_MISSING("this host has not saved the Swarm's join token"),
+    JOIN_TOKEN_MISSING("this host has not saved the Swarm's join token; under autolock it never does"),
     /** The agent has not yet saved the CA from a leader. */
     AUTHORITY_UNKNOWN("the CA of this node's swarm is unknown, so the swarm can't be verified; leave and join by hand"),
     MANAGERS_OUT_OF_REACH("no manager of the swarm to join can be reached from here"),
@@ -207,11 +213,9 @@ public enum Reason implements LabelledEnum {
     private final String text;
 
     Reason(String text) {
-        
+
         this.text = text;
     }
-
-
 
     /** Returns the explanation for users. */
     public String text() {

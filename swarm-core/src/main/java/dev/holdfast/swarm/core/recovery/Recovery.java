@@ -127,7 +127,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
      * force or recovery, and no other agent has a leader.
      */
     public static boolean shouldKeepVip(World world) {
-        
+
         return !world.hasLeader()
                 && isHealing(world)
                 && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::seesLeader);
@@ -135,7 +135,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /** Returns whether this host is forcing, or its recovery is in progress. */
     public static boolean isHealing(World world) {
-        return isInProgress(world) || world.history().running().stream().anyMatch(entry -> entry.action() == Action.FORCE);
+        return isInProgress(world)
+                || world.history().running().stream().anyMatch(entry -> entry.action() == Action.FORCE);
     }
 
     /** Returns whether the force stopped the Swarm node without starting a new one, which only a restart repairs. */

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.ForceEvidence;
 import dev.holdfast.swarm.core.plan.Action;
@@ -58,9 +59,12 @@ public final class BackgroundPolling {
             requests.add(
                     new PollRequest(new Query.ListServices(), mayMoveTasks(world) ? FAST_INTERVAL : SLOW_INTERVAL));
         }
-        if (world.hasLeader() || (canWrite && isCertainlyNotManager(world))) {
+        boolean autolock = world.cluster().filter(ClusterFacts::autolock).isPresent()
+                || world.docker().is(SwarmState.LOCKED);
+        if (world.hasLeader() || (canWrite && (autolock || isCertainlyNotManager(world)))) {
             // A manager saves the join tokens for a later rejoin, and any other node deletes them.
-            Query<Boolean> syncTokens = new Query.SyncJoinTokens(world.hasLeader());
+            // Under autolock, a stolen disk must not open the Swarm.
+            Query<Boolean> syncTokens = new Query.SyncJoinTokens(world.hasLeader() && !autolock);
             boolean tokensSynced = world.result(syncTokens).orElse(false);
             requests.add(new PollRequest(syncTokens, tokensSynced ? IDLE_INTERVAL : NORMAL_INTERVAL));
         }

@@ -49,8 +49,14 @@ class PinCandidateTest {
                 notPinnable("constrained", Status.SAFE, db -> db.constraints.add(ON_HOST3)),
                 notPinnable("global", Status.SAFE, db -> db.replicas = ServiceBuilder.GLOBAL),
                 notPinnable("no local data", Status.SAFE, db -> db.localVolume = false),
-                pinnable("exited with 0 under on-failure", Status.AT_RISK, db -> db.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE)),
-notPinnable("a finished migration", Status.SAFE, db -> db.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE).oneShot = true));
+                pinnable(
+                        "exited with 0 under on-failure",
+                        Status.AT_RISK,
+                        db -> db.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE)),
+                notPinnable(
+                        "a finished migration",
+                        Status.SAFE,
+                        db -> db.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE).oneShot = true));
     }
 
     private static Consumer<DataFixture> publishes(String protocol, int port) {

@@ -372,7 +372,9 @@ class PinsTest {
     @Test
     void keepsWarningWhileOnlyHealPinsService() {
         String warning = swarm.findingText(FindingCode.DATA_NOT_PINNED);
-        assertThat(forceAndPinToLostHost().findingText(FindingCode.DATA_NOT_PINNED)).isNotEmpty().isEqualTo(warning);
+        assertThat(forceAndPinToLostHost().findingText(FindingCode.DATA_NOT_PINNED))
+                .isNotEmpty()
+                .isEqualTo(warning);
     }
 
     @Test

@@ -18,6 +18,7 @@ import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -520,7 +521,9 @@ final class FakeCluster {
                 /* serviceId= */ task.serviceId(),
                 /* service= */ task.serviceId(),
                 task.nodeId().orElseThrow(),
-                /* paused= */ false);
+                /* paused= */ false,
+                DataLocation.NONE,
+                /* hasAnonymousVolume= */ false);
     }
 
     /** Makes every manager that has a leader report "no leader". */

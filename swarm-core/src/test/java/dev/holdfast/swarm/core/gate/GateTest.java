@@ -35,6 +35,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -338,5 +339,18 @@ class GateTest {
                 .recordAction(REMOVE, Result.SUCCESS)
                 .recordAction(REMOVE, Result.SUCCESS)
                 .recordAction(REMOVE, Result.SUCCESS);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a3, true", "worker, false"})
+    void beginsNoClusterActionWhileAgentOfManagerIsNotUnderstood(String agent, boolean refused) {
+        World world = healthy()
+                .receiveReports(AgentReport.notUnderstood(agent))
+                .runSeconds(1)
+                .world();
+
+        Plan plan = new Gate(List.of(Check.TURN), Rule::decide).decide(proposing(DEMOTE), world);
+
+        assertThat(plan).isEqualTo(refused ? new Plan.Refuse(Reason.AGENT_NOT_UNDERSTOOD, agent) : DEMOTE);
     }
 }

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
@@ -34,7 +35,8 @@ final class RuleFixtures {
 
     /** Returns the container c1 of task t1, which belongs to the given service and runs on node m1. */
     static TaskContainer localContainer(String service, boolean paused) {
-        return new TaskContainer("c1", "t1", service, service, "m1", paused);
+        return new TaskContainer(
+                "c1", "t1", service, service, "m1", paused, DataLocation.NONE, /* hasAnonymousVolume= */ false);
     }
 
     static WorldBuilder worldWithoutServices() {
