@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 # ./dev soak, which sources this file. Each part notes what it did in the summary, and what failed with how to see it again.
 
 soak_logs=$root/target/soak

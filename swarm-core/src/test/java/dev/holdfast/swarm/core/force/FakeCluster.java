@@ -516,7 +516,7 @@ final class FakeCluster {
 
     private static TaskContainer containerOf(SwarmTask task) {
         return new TaskContainer(
-                /* container= */ task.id(),
+                /* containerId= */ task.id(),
                 /* taskId= */ task.id(),
                 /* serviceId= */ task.serviceId(),
                 /* service= */ task.serviceId(),
