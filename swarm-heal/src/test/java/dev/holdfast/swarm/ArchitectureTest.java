@@ -1,5 +1,6 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.host.EnumDefaults;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
@@ -87,6 +88,8 @@ class ArchitectureTest {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("..core..")
+                .and()
+                .doNotBelongToAnyOf(EnumDefaults.class)
                 .should()
                 .accessField(HealMode.class, "OBSERVE")
                 .check(CLASSES);

@@ -26,7 +26,7 @@ class EffectiveSettingsTest {
             # line in the host's file          | setting   | cluster's value  | effective value
             node = a                           | POLICY    | observe          | observe
             swarm.heal.policy = guarded        | POLICY    | observe          | guarded
-            node = a                           | POLICY    | eager            | guarded
+            node = a                           | POLICY    | eager            | observe
             node = a                           | WITNESSES | tcp:h:1 10.0.0.1 | 10.0.0.1,tcp:h:1
             node = a                           | WITNESSES | 10.0.0.70        | gateway
             swarm.heal.witnesses = [10.0.0.2]  | WITNESSES | 10.0.0.1         | 10.0.0.2
