@@ -74,6 +74,7 @@ public final class Membership {
 
     private Consumer<Change> listener = _ -> {};
     private boolean loaded;
+    private boolean closed;
     private boolean maintenance;
 
     /**
@@ -175,6 +176,11 @@ public final class Membership {
         store(list().resetTo(verifiedMembers, System.currentTimeMillis()));
         LOG.warn("Peers: the old token is gone, so the members start anew: {}", new TreeSet<>(verifiedMembers));
         return true;
+    }
+
+    /** Waits for a running save, and ignores later changes: a request may outlive the agent's lock on the folder. */
+    synchronized void close() {
+        closed = true;
     }
 
     /** Returns the request that sends this replica to another agent. */
@@ -379,7 +385,7 @@ public final class Membership {
     /** Saves and publishes a list. If saving fails the list is still used, because VRRP adverts depend on it. */
     private void store(MemberList next, boolean shouldAnnounce) {
         MemberList before = list();
-        if (fileUpToDate && next.equals(before)) {
+        if (closed || (fileUpToDate && next.equals(before))) {
             return;
         }
         logChanges(before, next);

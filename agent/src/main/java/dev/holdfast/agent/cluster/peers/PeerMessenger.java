@@ -365,5 +365,6 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         closed = true;
         wakeUps.release();
         closeChannel();
+        membership.close();
     }
 }

@@ -17,6 +17,7 @@ public final class Scheduler implements AutoCloseable {
     /** The pause of a task that needs to run only after {@link Job#wake}. Such a task still runs once a day. */
     public static final Duration UNTIL_WOKEN = Duration.ofDays(1);
 
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
     private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
 
     private final List<Job> jobs = new CopyOnWriteArrayList<>();
@@ -43,9 +44,18 @@ public final class Scheduler implements AutoCloseable {
                 .toList();
     }
 
+    /** Interrupts the tasks and waits for them, so that none writes after the agent has unlocked its folders. */
     @Override
     public void close() {
         jobs.forEach(Job::cancel);
+        long deadline = System.nanoTime() + CLOSE_TIMEOUT.toNanos();
+        try {
+            for (Job job : jobs) {
+                boolean _ = job.thread.join(Duration.ofNanos(deadline - System.nanoTime()));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** A scheduled task. */

@@ -71,6 +71,14 @@ class MembershipTest {
     }
 
     @Test
+    void savesNothingAfterTheAgentHasStopped() {
+        Membership stopped = startAgent(OLD_TOKEN);
+        stopped.close();
+        stopped.merge("b", stopped.list().join("b", detailsOfHost(2)), NO_TOKEN_IDS);
+        assertThat(startAgent(OLD_TOKEN).list().hasMember("b")).isFalse();
+    }
+
+    @Test
     void refusesToSignWhileMemberIsUnreachableOrRouterHasNotJoined() throws ControlException {
         Membership membership = startAgent(OLD_TOKEN);
         membership.merge("b", membership.list().join("b", detailsOfHost(2)), NO_TOKEN_IDS);

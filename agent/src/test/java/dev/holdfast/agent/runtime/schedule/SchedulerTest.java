@@ -1,5 +1,6 @@
 package dev.holdfast.agent.runtime.schedule;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
@@ -23,6 +24,26 @@ class SchedulerTest {
             broken.set(false);
             await().until(() -> scheduler.failingTasks().isEmpty());
         }
+    }
+
+    @Test
+    void waitsForARunningTaskWhenClosed() throws InterruptedException {
+        CountDownLatch running = new CountDownLatch(1);
+        AtomicBoolean finished = new AtomicBoolean();
+        Thread closer = Thread.currentThread();
+        try (Scheduler scheduler = new Scheduler()) {
+            scheduler.every("writes", () -> Duration.ZERO, () -> {
+                running.countDown();
+                try {
+                    new CountDownLatch(1).await();
+                } finally {
+                    await().until(() -> closer.getState() == Thread.State.TIMED_WAITING);
+                    finished.set(true);
+                }
+            });
+            running.await();
+        }
+        assertThat(finished).isTrue();
     }
 
     @Test
