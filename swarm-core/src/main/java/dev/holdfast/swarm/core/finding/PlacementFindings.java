@@ -27,9 +27,9 @@ final class PlacementFindings {
 
     static List<Finding> of(World world, TaskMap taskMap) {
         // A new leader lists healthy nodes as "unknown" for some seconds, so these nodes count as available.
-        // So does one that is back, because Holdfast ends its own drain.
+        // So does one that is back, because Holdfast ends its own drain or pause.
         List<String> availableHosts = world.nodes().stream()
-                .filter(node -> node.isUnknown() || (node.isReady() && (node.isActive() || node.isDrainedByHoldfast())))
+                .filter(node -> node.isUnknown() || (node.isReady() && (node.isActive() || node.isCordoned())))
                 .map(node -> taskMap.hostOf(node.id()))
                 .toList();
         List<Finding> findings = new ArrayList<>();

@@ -38,8 +38,6 @@ import java.util.stream.Stream;
  * executor's <em>final check</em>: after the action has been journaled and announced to the other agents, and
  * right before it is executed.
  *
- * <p>A <em>pin</em> is a placement constraint that keeps a service on the node with its data.
- *
  * @param checks the checks to apply; an action runs only after {@link #ALL} of them
  * @param ruleEvaluator obtains a rule's proposal; tests replace it to disable a rule or a condition
  */

@@ -105,7 +105,10 @@ public final class DrainRequests {
     private static Optional<Plan> findDrainBlocker(SwarmNode node, World world) {
         if (node.isPaused()) {
             return Optional.of(
-                    new Plan.Refuse(Reason.CANNOT_RESTART, "the node is paused, and would start no new task"));
+                    node.isCordoned()
+                            ? new Plan.Wait(Reason.OLD_TASKS_RUN, world.now())
+                            : new Plan.Refuse(
+                                    Reason.CANNOT_RESTART, "the node is paused, and would start no new task"));
         }
         Set<String> running =
                 runningTasks(node, world).map(SwarmTask::serviceId).collect(Collectors.toSet());

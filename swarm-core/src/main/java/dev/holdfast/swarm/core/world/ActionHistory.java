@@ -153,7 +153,9 @@ public record ActionHistory(List<Entry> entries) {
      * initial epoch 0 unless that force ran under the given node id.
      */
     long forcedEpoch(Optional<String> nodeId) {
-        return lastForce()
+        return lastExecuted(Action.FORCE)
+                .filter(entry -> entry.result() != Result.INCOMPLETE)
+                .map(entry -> (Operation.Force) entry.operation())
                 .filter(force -> force.nodeId().equals(nodeId))
                 .map(Operation.Force::epoch)
                 .orElse(0L);
@@ -195,6 +197,7 @@ public record ActionHistory(List<Entry> entries) {
                         && entry.operation().hasSameTarget(operation)
                         && entry.endedAt().isYoungerThan(RATE_LIMIT_WINDOW, now))
                 .toList();
+        // Interrupted attempts count too, so that the limit also holds for an agent in a crash loop.
         if (attemptsNewestFirst.stream().filter(Entry::wasExecuted).count() >= limit.perHour()) {
             return Optional.of(new Plan.Refuse(
                     Reason.LIMIT_REACHED, operation.action().label() + ", " + limit.perHour() + " times"));

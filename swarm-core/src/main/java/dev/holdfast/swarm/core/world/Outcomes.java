@@ -75,7 +75,10 @@ public final class Outcomes {
         if (forcedAgain || !force.nodeId().equals(world.nodeId())) {
             return entry.result();
         }
-        if (world.docker().isSoleManager()) {
+        // Unlike a demotion, a force leaves the others their role.
+        boolean demoted =
+                world.nodes().stream().filter(SwarmNode::isManagerByRole).count() == 1;
+        if (world.docker().isSoleManager() && (entry.result() == Result.UNKNOWN || !demoted)) {
             return Result.SUCCESS;
         }
         if (entry.result() != Result.UNKNOWN) {

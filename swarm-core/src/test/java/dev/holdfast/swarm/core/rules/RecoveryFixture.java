@@ -229,7 +229,7 @@ final class RecoveryFixture {
         return number == 1 ? node.inRaft(Reachability.REACHABLE, /* isLeader= */ true) : node;
     }
 
-    private RecoveryFixture putNode(SwarmNode node) {
+    RecoveryFixture putNode(SwarmNode node) {
         nodes.removeIf(old -> old.id().equals(node.id()));
         nodes.add(node);
         builder.withLeader(nodes.toArray(SwarmNode[]::new));

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
@@ -9,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DockerFault;
+import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
@@ -76,6 +78,15 @@ class RecoveryTest {
                         .runSeconds(200)
                         .actionLog())
                 .isEmpty();
+    }
+
+    @Test
+    void doesNothingAfterAFailedForceAndTheDemotionOfTheOtherManagers() {
+        host.recordForce(Result.FAILURE, Duration.ZERO).withReachableManagers(3).runSeconds(200);
+        host.putNode(new NodeBuilder(2).role(NodeRole.WORKER).build())
+                .putNode(new NodeBuilder(3).role(NodeRole.WORKER).build());
+
+        assertThat(host.runSeconds(200).actionLog()).isEmpty();
     }
 
     @ParameterizedTest
