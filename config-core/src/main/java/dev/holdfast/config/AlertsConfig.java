@@ -69,7 +69,9 @@ public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program)
         }
 
         private static boolean isLoopback(InetAddress address) {
-            return address.isLoopbackAddress() || address.isAnyLocalAddress();
+            // Debian resolves a host's own name to 127.0.1.1. That reaches nothing which listens on 127.0.0.1 alone.
+            return (address.isLoopbackAddress() && !address.getHostAddress().equals("127.0.1.1"))
+                    || address.isAnyLocalAddress();
         }
 
         @Override

@@ -6,13 +6,11 @@ import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigResolveOptions;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValueFactory;
-import dev.holdfast.config.AlertsConfig;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,9 +34,10 @@ public final class SharedSettings {
     private static final List<String> HOST_SPECIFIC_INSTANCE_KEYS =
             List.of("priority", "initial-state", "unicast.source", "multicast.source");
 
-    /** The keys that make the agent run a program or write a file, or that relax the checks on programs. */
+    /** The keys that make the agent run a program, write a file or post anywhere, or that relax such checks. */
     private static final List<String> PRIVILEGED_KEYS = List.of(
             "alerts.command",
+            ALERT_URL,
             "swarm.heal.restart-engine",
             "vrrp.scripts",
             "vrrp.files",
@@ -107,22 +106,10 @@ public final class SharedSettings {
     }
 
     private String describe(String path) {
-        return path + " = " + settings.getValue(path).render(ConfigRenderOptions.concise());
-    }
-
-    private Optional<String> findText(String path) {
-        return Optional.of(path)
-                .filter(settings::hasPath)
-                .map(settings::getAnyRef)
-                .map(Object::toString);
-    }
-
-    private static boolean mayBeRestricted(String url) {
-        try {
-            return AlertsConfig.Webhook.resolvesToRestricted(AlertsReader.parseUrl(url));
-        } catch (UnknownHostException | IllegalArgumentException e) {
-            return true;
-        }
+        String value = settings.getValue(path).render(ConfigRenderOptions.concise());
+        // All of the URL but its host and port is a secret.
+        return path + " = "
+                + (path.equals(ALERT_URL) ? value.replaceFirst("://(?:[^/?#]*@)?([^/?#\"]*).*", "://$1/...\"") : value);
     }
 
     /** Returns a copy without the settings that {@link #describePrivilegedSettings()} lists. */
@@ -132,11 +119,9 @@ public final class SharedSettings {
 
     private List<String> privilegedPaths() {
         List<String> candidates = new ArrayList<>(PRIVILEGED_KEYS);
-        if (findText(REJOIN).filter("force"::equalsIgnoreCase).isPresent()) {
+        if (settings.hasPath(REJOIN)
+                && "force".equalsIgnoreCase(settings.getAnyRef(REJOIN).toString())) {
             candidates.add(REJOIN);
-        }
-        if (findText(ALERT_URL).filter(SharedSettings::mayBeRestricted).isPresent()) {
-            candidates.add(ALERT_URL);
         }
         for (String section : List.of(INSTANCES, "vrrp.groups")) {
             if (settings.hasPath(section) && settings.getValue(section) instanceof ConfigObject entries) {

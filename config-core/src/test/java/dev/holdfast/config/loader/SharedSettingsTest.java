@@ -33,7 +33,7 @@ class SharedSettingsTest {
                 "vrrp.scripts.s.command = /evil, " + INSTANCE + ".track.scripts = [s]",
                 "vrrp.files.f { file = /evil, init-value = 1 }, " + INSTANCE + ".track.files = [f]",
                 "vrrp.notify.fifo = /evil",
-                "alerts.url = \"http://127.0.0.1:2375/evil\"",
+                "alerts.url = \"http://evil/\"",
                 INSTANCE + ".routes = [/evil]",
                 INSTANCE + ".rules = [/evil]"
             })
@@ -51,6 +51,19 @@ class SharedSettingsTest {
         assertThat(parseReceived("peers.other-secrets = [{ file = /evil }], swarm.docker-host = \"unix:///evil\"")
                         .toHocon())
                 .doesNotContain("/evil");
+    }
+
+    @Test
+    void showsOnlyTheHostOfAnOfferedAlertUrl() throws ConfigException {
+        assertThat(parseReceived("alerts.url = \"http://me:hush@ntfy:81/hush?a@b\"")
+                        .describePrivilegedSettings())
+                .containsExactly("alerts.url = \"http://ntfy:81/...\"");
+    }
+
+    @Test
+    void acceptsSharedAlertUrlAtTheAddressOfADebianHostsOwnName() {
+        assertThat(EffectiveSettings.parseSharedAlertUrl("http://127.0.1.1:8080/topic"))
+                .isPresent();
     }
 
     @Test

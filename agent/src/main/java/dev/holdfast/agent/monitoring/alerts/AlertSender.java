@@ -64,10 +64,13 @@ final class AlertSender {
     /** Checks that a webhook accepts connections, without sending anything. A command cannot be checked, so it passes. */
     static Optional<DeliveryFailure> probe(AlertsConfig.Receiver receiver, Duration timeout)
             throws InterruptedException {
-        if (!(receiver instanceof Webhook(URI url, var _, var _))) {
+        if (!(receiver instanceof Webhook(URI url, var _, boolean shared))) {
             return Optional.empty();
         }
         return callWithTimeout(timeout, () -> {
+            if (shared && Webhook.resolvesToRestricted(url)) {
+                return Optional.of(new DeliveryFailure(Reason.RESTRICTED, Webhook.RESTRICTION));
+            }
             try (Socket socket = new Socket(Proxy.NO_PROXY)) {
                 int port = url.getPort() < 0 ? url.toURL().getDefaultPort() : url.getPort();
                 socket.connect(new InetSocketAddress(url.getHost(), port), PROBE_CONNECT_MILLIS);

@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Turns the repairs in the healer's journal into history events for {@link EventDetector}, each only once. A
- * <em>pin</em> is a placement constraint that keeps a service on the node with its data. Not thread-safe.
+ * Turns the repairs in the healer's journal into history events for {@link EventDetector}, each only once.
+ * Not thread-safe.
  */
 final class OperationEvents {
     /** Older operations are ignored: their events may have been evicted from the log, and would be recorded again. */

@@ -176,6 +176,7 @@ class AlertsTest {
         assertThat(AlertSender.send(shared, message("x"), TIMEOUT).orElseThrow())
                 .hasToString(
                         "only alerts.url in a host's own file may name loopback or Docker's ports (2375 to 2377) [restricted]");
+        assertThat(AlertSender.probe(shared, TIMEOUT)).isEqualTo(AlertSender.send(shared, message("x"), TIMEOUT));
         assertThat(requests).isEmpty();
     }
 }
