@@ -31,7 +31,7 @@ jobs:
           sudo apt-get update && sudo apt-get install -y debian-archive-keyring
       - run: sudo --preserve-env=JAVA_HOME ./dev soak ${{ matrix.part }}
       - uses: actions/upload-artifact@v4
-        if: failure()
+        if: failure() || cancelled()
         with:
           name: soak-${{ matrix.part }}
           path: |

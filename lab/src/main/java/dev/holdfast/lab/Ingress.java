@@ -91,7 +91,7 @@ public final class Ingress {
                     Duration.between(cut, Instant.now()).toSeconds(),
                     outage.longest().toSeconds());
         }
-        agentOf(survivor).process().awaitLine("the services are whole", LIMIT);
+        agentOf(survivor).process().awaitLine("the services are healthy", LIMIT);
         if (cluster.forceCalls() != 1) {
             throw new LabException(cluster.forceCalls() + " force calls in place of one");
         }

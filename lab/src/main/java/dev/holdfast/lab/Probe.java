@@ -130,9 +130,15 @@ public final class Probe implements AutoCloseable {
 
     /** The longest gap that ended at or after that moment, the one that still lasts included. */
     public Gap longestGapSince(Instant since) {
+        return gapsSince(since).stream()
+                .reduce(new Gap(since, since, Optional.empty(), Optional.empty()), Probe::longer);
+    }
+
+    /** All gaps that ended at or after that moment, oldest first. The last one still lasts. */
+    List<Gap> gapsSince(Instant since) {
         // Before the answers are read: on a busy machine this thread may stall afterwards.
         Instant now = Instant.now();
-        Gap longest = new Gap(since, since, Optional.empty(), Optional.empty());
+        List<Gap> gaps = new ArrayList<>();
         Instant previous = null;
         String before = null;
         for (Map.Entry<Integer, String> answer : answeredBy.entrySet()) {
@@ -142,14 +148,14 @@ public final class Probe implements AutoCloseable {
             }
             Instant to = question.after();
             if (!to.isBefore(since) && previous != null) {
-                longest = longer(
-                        longest, new Gap(previous, to, Optional.ofNullable(before), Optional.of(answer.getValue())));
+                gaps.add(new Gap(previous, to, Optional.ofNullable(before), Optional.of(answer.getValue())));
             }
             previous = question.before();
             before = answer.getValue();
         }
         Instant lastAnswer = previous == null ? since : previous;
-        return longer(longest, new Gap(lastAnswer, now, Optional.ofNullable(before), Optional.empty()));
+        gaps.add(new Gap(lastAnswer, now, Optional.ofNullable(before), Optional.empty()));
+        return gaps;
     }
 
     private static Gap longer(Gap a, Gap b) {

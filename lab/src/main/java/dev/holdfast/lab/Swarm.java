@@ -60,7 +60,7 @@ public final class Swarm {
      * @param address the address the Swarm knows it by
      * @param role {@code manager} or {@code worker}
      * @param state {@code ready}, {@code down}, {@code unknown}
-     * @param reachability {@code reachable}, {@code unreachable}; empty for a worker, and for a manager in limbo
+     * @param reachability {@code reachable}, {@code unreachable}; empty for a worker, and for a manager outside Raft
      * @param leader whether it is the leader
      */
     public record Node(

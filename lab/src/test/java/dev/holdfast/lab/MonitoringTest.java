@@ -53,11 +53,15 @@ class MonitoringTest {
                           interval: 1m
                           input_series: [{series: 'holdfast_problem{job="holdfast", code="%1$s", severity="%2$s"}', values: 1x5}]
                           promql_expr_test:
-                            - {expr: 'count by (severity) (ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{severity="%3$s"}', value: 1}]}
+                            - {expr: 'count by (severity) (ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: [%3$s]}
                         """.formatted(
                                 code.label(),
                                 code.severity().label(),
-                                code.severity() == FindingCode.Severity.ERROR ? "critical" : "warning"))
+                                switch (code.severity()) {
+                                    case ERROR -> "{labels: '{severity=\"critical\"}', value: 1}";
+                                    case WARNING -> "{labels: '{severity=\"warning\"}', value: 1}";
+                                    case NOTE -> "";
+                                }))
                 .collect(Collectors.joining());
         Path file = Files.writeString(folder.resolve("errors.yml"), "rule_files: [" + RULES + "]\ntests:\n" + tests);
         assertThat(promtool("test", "rules", file.toString())).contains("SUCCESS");

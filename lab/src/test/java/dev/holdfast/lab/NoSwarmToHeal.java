@@ -62,7 +62,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
         }
     },
     /** Somebody forced with an address that is not here: the engine has no node id, until it is started again. */
-    NODE_ID_LOST("zombie after somebody else's wrong force", 1) {
+    NODE_ID_LOST("node id lost after somebody else's wrong force", 1) {
         @Override
         public void tell(SwarmTrial trial) {
             Dockerd engine = trial.manager(1);

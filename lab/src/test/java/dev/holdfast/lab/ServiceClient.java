@@ -40,7 +40,7 @@ final class ServiceClient implements AutoCloseable {
         return Stream.concat(some.stream(), others.stream()).toList();
     }
 
-    /** Waits until the services are whole and the address is there, and begins to read. */
+    /** Waits until the services are healthy and the address is there, and begins to read. */
     static ServiceClient start(SwarmCluster cluster) {
         awaitAllManagers(cluster, cluster.managers().getFirst(), SwarmTrial.RAFT);
         ServiceClient client = new ServiceClient(cluster);

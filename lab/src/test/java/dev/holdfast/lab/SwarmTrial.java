@@ -130,7 +130,7 @@ final class SwarmTrial {
         return leaders;
     }
 
-    /** The services are whole in the end, wherever there is one Swarm in the end. */
+    /** The services are healthy in the end, wherever there is one Swarm in the end. */
     private void assertServed() {
         List<Dockerd> leaders = client == null ? List.of() : lastLeaders();
         if (client != null && leaders.size() == 1) {

@@ -43,7 +43,7 @@ class SwarmTrialsTest {
 
     @Test
     void whatNoForceMendsIsLeftAlone(Lab lab) throws Exception {
-        SwarmTrial.run("a zombie, then a locked manager", lab, Setup.of(1), trial -> {
+        SwarmTrial.run("a lost node id, then a locked manager", lab, Setup.of(1), trial -> {
             NoSwarmToHeal.ADDRESS_CHANGED.tell(trial);
             NoSwarmToHeal.NODE_ID_LOST.tell(trial);
             NoSwarmToHeal.LOCKED.tell(trial);

@@ -31,7 +31,7 @@ class MoveAttributionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"SWARM, 0", "KEEPER, 3", "NOBODY, 3"})
+    @CsvSource({"SWARM, 0", "TOOL, 3", "NOBODY, 3"})
     void onlyAMoveBySwarmExcusesALoss(ShopResult.Mover mover, int expected) {
         assertThat(new ShopResult.StoreOutcome(new Orders.Count(10, 3), mover).lostThroughTool())
                 .isEqualTo(expected);

@@ -38,8 +38,8 @@ public final class EnumDefaults extends SimpleModule {
             Availability.UNKNOWN,
             Reachability.UNKNOWN,
             PeerReply.Forecast.Verdict.UNKNOWN,
-            // Other hosts wait for the action.
-            Action.FORCE,
+            // Other hosts wait for the action, but do not take its host for the healer.
+            Action.UNPIN,
             HealMode.OBSERVE,
             DataLocation.LOCAL,
             // The node does not leave the Swarm, and gains no rights.

@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
  * the rule and the gate decide again on the fresh results (the <em>final check</em>); the operation is sent; and
  * its result is journaled.
  *
- * <p>A force may have to be followed within seconds by <em>pins</em>, placement constraints that keep services with
- * their data. In case the agent crashes in between, a watchdog process applies the pins too. It is {@linkplain
+ * <p>A force may have to be followed within seconds by pins. In case the agent crashes in between,
+ * a watchdog process applies the pins too. It is {@linkplain
  * #startWatchdogIfNeeded started} first, so that its JVM warms up while the queries run, and {@linkplain #armWatchdog
  * armed} after the final check. Closing a watchdog that was never armed stops it.
  */

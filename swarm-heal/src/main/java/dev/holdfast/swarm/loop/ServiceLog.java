@@ -82,7 +82,7 @@ final class ServiceLog {
         loggedHealthy = true;
         health.notChecked().forEach(text -> LOG.info("Swarm: {}", text));
         String verdict = health.notChecked().isEmpty()
-                ? "are whole as far as tasks and ports show"
+                ? "are healthy as far as tasks and ports show"
                 : "were checked only in part";
         Timestamp nodesChangedAt =
                 world.transientState().stableSince().readyNodes().unchangedSince();

@@ -283,10 +283,11 @@ final class SimulatedRaft {
             docker.branch = newer.get();
             docker.replica = null;
             docker.evictedAt = now;
-            // In some scenarios, half of the evicted managers are never promoted. The trace calls that "limbo".
+            // In some scenarios, half of the evicted managers are never promoted.
             docker.stuckOutsideRaft =
                     simulation.scenario.has(Scenario.Trait.STUCK_OUTSIDE_RAFT) && simulation.random.nextBoolean();
-            docker.host.trace("is thrown out of its old cluster" + (docker.stuckOutsideRaft ? ", into limbo" : ""));
+            docker.host.trace(
+                    "is thrown out of its old cluster" + (docker.stuckOutsideRaft ? ", and stays outside Raft" : ""));
             simulation.recordActivity();
         }
     }
