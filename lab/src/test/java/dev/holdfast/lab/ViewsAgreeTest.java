@@ -19,7 +19,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 class ViewsAgreeTest {
     private static final Duration SOON = Duration.ofSeconds(60);
-    private static final Pattern PRINTED = Pattern.compile("(?m)^(?:error|warning|  also): .* \\[([a-z-]+)]$");
+    private static final Pattern PRINTED =
+            Pattern.compile("(?m)^(?:error|warning|  also): .* \\[([a-z-]+)(?:, reported by \\w+)?]$");
     private static final Pattern COUNTED = Pattern.compile("(?m)^holdfast_problem\\{code=\"([a-z-]+)\".*} [1-9]");
 
     /** Waits until all four views show exactly these problems. Each host counts its own in the metrics, so all are scraped. */
