@@ -94,6 +94,21 @@ class SwarmMatrixSoakTest {
         });
     }
 
+    /** As above, but m1 stays away. A broken node leaves without stopping its tasks. */
+    @Test
+    void aManagerThatKeepsAskingADeadOneRejoins(Lab lab) throws Exception {
+        run("quorum lost, a manager returns without the one that it had joined", lab, Setup.of(3), trial -> {
+            Dockerd second = trial.manager(2);
+            QuorumLoss.loseForGood(trial, List.of(trial.manager(1), second));
+            Instant returned = second.host().link().restore();
+            trial.agent(second).process().awaitLine("leave: done", SwarmTrial.REUNION);
+            SwarmCluster.awaitLeader(trial.managersBut(List.of(trial.manager(1))), SwarmTrial.RAFT);
+            trial.took("manager again", returned);
+            trial.assertRecovered(trial.manager(1).host().link().restore());
+            trial.assertForces(1);
+        });
+    }
+
     /** The MASTER still reaches its gateway, and the two others are a quorum. */
     @Test
     void aSwarmNetworkThatFailsAloneIsNoReasonToForce(Lab lab) throws Exception {

@@ -191,7 +191,8 @@ final class OperationChecker {
             case FORCE, RESET, REMOVE_LINK, LEAVE, DEMOTE, REMOVE -> false;
             case DRAIN, PAUSE, SNAPSHOT, RESTART -> forced;
             case START_SERVICE -> forced || restarted;
-            case START_CONTAINER, STOP_CONTAINER -> restarted;
+            case START_CONTAINER -> restarted;
+            case STOP_CONTAINER -> restarted || journal.contains(Change.LEAVE.action);
             case JOIN, ABORT_JOIN, COPY_LABELS, ATTACH -> journal.contains(Change.LEAVE.action);
             // Pins also protect the services of a node that has to rejoin, or has already left to do so.
             case PIN ->

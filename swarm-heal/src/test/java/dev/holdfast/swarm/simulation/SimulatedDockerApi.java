@@ -704,7 +704,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 () -> callDaemon(() -> {
                     if (containerId.equals(STOPPED_BY_OWNER)) {
                         docker.stoppedContainerRunning = false;
-                    } else {
+                    } else if (containerId.equals(STANDALONE)) {
                         docker.standaloneRunning = false;
                     }
                     return "stopped";

@@ -23,8 +23,11 @@ public enum DockerFault {
     ADDRESS_NOT_REACHED("using its advertised address"),
     /** The node can't listen on its address. */
     ADDRESS_NOT_LOCAL("cannot assign requested address"),
-    /** An evicted manager cannot enter Raft again, because it keeps asking the lost manager that it once joined. */
-    JOIN_ADDRESS_DEAD("can't initialize raft node.*error while dialing"),
+    /**
+     * An evicted manager cannot enter Raft again, because it keeps asking the lost manager that it once joined. If that
+     * host refuses the connection, it is back, and the fault ends by itself.
+     */
+    JOIN_ADDRESS_DEAD("can't initialize raft node.*error while dialing(?!.*refused)"),
     /** Docker reports the state {@code active} but no node id. The pattern never matches a message. */
     NODE_LOST("(?!)");
 

@@ -47,7 +47,7 @@ public enum Action implements LabelledEnum {
     ACTIVATE(Operation.Activate.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES),
     /** Starts a container that the restart has left stopped, or that Docker tried before there was a leader. */
     START_CONTAINER(Operation.StartContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
-    /** Stops a stopped container that the restart has started. */
+    /** Stops a stopped container that the restart has started, or a task that has outlived a leave. */
     STOP_CONTAINER(Operation.StopContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
     /** Starts a service that healing has stopped, if Swarm does not. */
     START_SERVICE(

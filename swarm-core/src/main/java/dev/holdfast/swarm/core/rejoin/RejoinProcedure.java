@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 /**
  * The steps that follow when {@link RejoinRule} has made this node leave its Swarm:
  * <ol>
+ * <li>Stop the tasks that Docker has left running.
  * <li>Join again, under a new node id. A join that hangs is aborted and retried.
  * <li>Copy the old node's labels to the new node.
  * <li>Reconnect the standalone containers to their overlay networks.
@@ -158,15 +159,23 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
                 .filter(task -> task.nodeId().equals(leave.formerNode().id()) || usesLocalData(task))
                 .findFirst();
         if (oldTask.isPresent()) {
-            return new Plan.Refuse(
-                    Reason.JOIN_AWAITS_OLD_TASKS,
-                    "if it does not end: docker rm --force " + oldTask.get().containerId());
+            return planStop(oldTask.get());
         }
         return switch (RejoinRule.chooseAdvertiseAddress(world, leave.formerNode())) {
             case AdvertiseAddress.Unusable address -> RejoinRule.refuseUnusableAddress(address);
             case AdvertiseAddress.Usable(InetAddress address) ->
                 step(new Operation.Join(leave.formerNode(), leave.setup().addresses(), address, agentsToJoinThrough()));
         };
+    }
+
+    /** A broken node leaves without stopping its tasks. They serve on while there is no Swarm to join. */
+    private Plan planStop(TaskContainer task) {
+        Operation stop = new Operation.StopContainer(task.containerId());
+        boolean wasTried = completedAttempts(Action.STOP_CONTAINER)
+                .anyMatch(entry -> entry.operation().equals(stop));
+        return wasTried || agentsToJoinThrough().isEmpty()
+                ? new Plan.Refuse(Reason.JOIN_AWAITS_OLD_TASKS, "if it does not end: docker stop " + task.containerId())
+                : new Plan.Act(stop, Reason.JOIN_AWAITS_OLD_TASKS, task.service());
     }
 
     /** Returns whether the task uses local data. Such a task may be left from an even earlier node id of this host. */

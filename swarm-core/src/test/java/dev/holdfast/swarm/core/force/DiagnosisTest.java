@@ -335,6 +335,8 @@ class DiagnosisTest {
                 "manager stopped: can't initialize raft node: rpc error: code = Unavailable desc = connection error: desc";
 
         assertThat(DockerFault.fromMessage(message + dialError)).contains(DockerFault.JOIN_ADDRESS_DEAD);
+        assertThat(DockerFault.fromMessage(message + " Error while dialing: connection refused"))
+                .isEmpty();
         assertThat(DockerFault.fromMessage(UNREACHABLE_ADDRESS + dialError)).contains(DockerFault.ADDRESS_NOT_REACHED);
     }
 }

@@ -84,6 +84,7 @@ class RejoinRuleTest {
         REFUSE_TOKEN_ROTATED("refuse join-token-rotated"),
         REFUSE_REJOIN_OFF("refuse rejoin-off"),
         REFUSE_OLD_TASK_RUNS("refuse join-awaits-old-tasks"),
+        STOP_OLD_TASK("stop-container c1 join-awaits-old-tasks"),
         JOIN("join rejoining"),
         ABORT_JOIN("abort-join rejoining"),
         COPY_LABELS("label m9 rejoining"),
@@ -663,12 +664,16 @@ class RejoinRuleTest {
     }
 
     @Test
-    void doesNotJoinWhileOldTasksRun() {
+    void stopsOldTaskAndJoinsOnlyWhenItHasEnded() {
         leaveSwarm(Result.SUCCESS);
         builder.stub(
                 new Query.ListTaskContainers(),
                 new ApiReply.Ok<>(List.of(RuleFixtures.localContainer("db", /* paused= */ false))));
+        builder.runSeconds(1);
+        execute(Decision.STOP_OLD_TASK, Result.FAILURE);
         assertThat(decideAfterSeconds(1)).isEqualTo(Decision.REFUSE_OLD_TASK_RUNS);
+        builder.stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(List.of()));
+        assertThat(decideAfterSeconds(10)).isEqualTo(Decision.JOIN);
     }
 
     @Test
