@@ -57,6 +57,15 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         return survivor;
     }
 
+    /** If the second of two managers returns before this, a restart of Docker may be left to the operator. */
+    static void awaitEndOfHeal(SwarmTrial trial, Dockerd survivor, Instant since) {
+        Await.until(
+                "the end of the heal",
+                SwarmTrial.RAFT,
+                () -> trial.logged(survivor, since, line -> line.contains("quorum healed"))
+                        .isPresent());
+    }
+
     /** Waits until this one has healed the Swarm, and holds it against the time that may take. */
     static void awaitHealed(SwarmTrial trial, Dockerd survivor, Instant since) {
         awaitHealed(trial, survivor, since, REACTION);
@@ -76,11 +85,7 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         trial.took("no leader", Duration.between(since, known));
         SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
         Duration reaction = trial.took("healed after that", known);
-        Await.until(
-                "the end of the heal",
-                SwarmTrial.RAFT,
-                () -> trial.logged(survivor, since, line -> line.contains("quorum healed"))
-                        .isPresent());
+        awaitEndOfHeal(trial, survivor, since);
         trial.assertKept(survivor);
         assertThat(reaction)
                 .as("from knowing that there is no leader to leading")

@@ -284,7 +284,7 @@ class SwarmMatrixSoakTest {
             first.docker("node", "update", "--label-rm", "disk", first.host().name());
             Instant both = Instant.now();
             trial.assertKept(trial.cluster().awaitAllManagers(SwarmTrial.REUNION.plus(SwarmTrial.RAFT)));
-            trial.took("whole", both);
+            trial.took("healthy", both);
             trial.assertForces(2);
         });
     }
@@ -392,8 +392,8 @@ class SwarmMatrixSoakTest {
 
     @ParameterizedTest(name = "{0}")
     @EnumSource(ManagerFault.class)
-    void aManagerThatCantTakePartComesBackByItself(ManagerFault sick, Lab lab) throws Exception {
-        SwarmTrial.run(sick.text, lab, Setup.of(3), sick);
+    void aManagerThatCantTakePartComesBackByItself(ManagerFault fault, Lab lab) throws Exception {
+        SwarmTrial.run(fault.text, lab, Setup.of(3), fault);
     }
 
     /** With rejoin off, the agent can only print the commands. */
@@ -421,8 +421,8 @@ class SwarmMatrixSoakTest {
     }
 
     @ParameterizedTest(name = "{0}, {1} managers")
-    @MethodSource("sickNetworks")
-    void aSickNetworkLeavesOneLeader(NetworkFault network, int managers, Lab lab) throws Exception {
+    @MethodSource("networkFaults")
+    void aNetworkFaultLeavesOneLeader(NetworkFault network, int managers, Lab lab) throws Exception {
         run(network.text, lab, Setup.of(managers), network);
     }
 

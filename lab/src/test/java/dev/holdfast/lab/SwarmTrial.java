@@ -426,7 +426,7 @@ final class SwarmTrial {
     /** Waits for the full number of managers behind one leader, with everything in it, and notes how long it took. */
     void assertRecovered(Instant since) {
         Dockerd leader = cluster.awaitAllManagers(REUNION.minus(Duration.between(since, Instant.now())));
-        took("whole", since);
+        took("healthy", since);
         assertKept(leader);
     }
 
