@@ -134,7 +134,7 @@ enum AgentKilled implements SwarmTrial.Scenario {
         assertThat(trial.cluster().forceCalls())
                 .as("force calls that engines received")
                 .isOne();
-        QuorumLoss.awaitEndOfHeal(trial, survivor, restarted);
+        QuorumLoss.awaitEndOfHeal(trial, survivor, restarted, SwarmTrial.RAFT);
         Instant restored = Instant.now();
         lost.forEach(engine -> engine.host().link().restore());
         trial.assertRecovered(restored);

@@ -88,7 +88,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             trial.configure(survivor, "");
             SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
             trial.took("healed with the right one", configured);
-            QuorumLoss.awaitEndOfHeal(trial, survivor, configured);
+            QuorumLoss.awaitEndOfHeal(trial, survivor, configured, SwarmTrial.RAFT);
             Instant reconnected = Instant.now();
             lost.host().link().restore();
             trial.assertRecovered(reconnected);

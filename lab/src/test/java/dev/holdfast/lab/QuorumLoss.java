@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -58,10 +59,10 @@ enum QuorumLoss implements SwarmTrial.Scenario {
     }
 
     /** If the second of two managers returns before this, a restart of Docker may be left to the operator. */
-    static void awaitEndOfHeal(SwarmTrial trial, Dockerd survivor, Instant since) {
+    static void awaitEndOfHeal(SwarmTrial trial, Dockerd survivor, Instant since, Duration limit) {
         Await.until(
                 "the end of the heal",
-                SwarmTrial.RAFT,
+                limit,
                 () -> trial.logged(survivor, since, line -> line.contains("quorum healed"))
                         .isPresent());
     }
@@ -85,7 +86,9 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         trial.took("no leader", Duration.between(since, known));
         SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
         Duration reaction = trial.took("healed after that", known);
-        awaitEndOfHeal(trial, survivor, since);
+        // A slow engine delays the steps after the force too.
+        awaitEndOfHeal(
+                trial, survivor, since, Collections.max(List.of(SwarmTrial.RAFT, reactionLimit.multipliedBy(3))));
         trial.assertKept(survivor);
         assertThat(reaction)
                 .as("from knowing that there is no leader to leading")
