@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 
 /**
@@ -87,8 +86,8 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
         Duration reaction = trial.took("healed after that", known);
         // A slow engine delays the steps after the force too.
-        awaitEndOfHeal(
-                trial, survivor, since, Collections.max(List.of(SwarmTrial.RAFT, reactionLimit.multipliedBy(3))));
+        boolean isSlow = reactionLimit.compareTo(REACTION) > 0;
+        awaitEndOfHeal(trial, survivor, since, isSlow ? reactionLimit.multipliedBy(3) : SwarmTrial.RAFT);
         trial.assertKept(survivor);
         assertThat(reaction)
                 .as("from knowing that there is no leader to leading")
