@@ -208,7 +208,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     /** Each node is drained or paused only once, so that an operator can activate it again. */
-    private boolean wasDone(Action action, SwarmNode node) {
+    boolean wasDone(Action action, SwarmNode node) {
         return done(action).stream().anyMatch(step -> step.operation().nodeIds().contains(node.id()));
     }
 

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.data.DataSafety;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -20,8 +21,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Removes the pins of services that are running again. A pin is the temporary placement constraint with which
- * {@link PinRule} keeps a service on the host that has its data. Every manager applies this rule, because the host
+ * Removes the pins of services that are running again. Every manager applies this rule, because the host
  * that added a pin may be gone.
  */
 public final class UnpinRule implements Rule {
@@ -64,7 +64,16 @@ public final class UnpinRule implements Rule {
         boolean correctlyPlaced = service.spec().isPinReleased()
                 || service.runningOn().stream()
                         .allMatch(nodeId -> taskMap.hostOf(nodeId).equals(pinnedHost));
-        return correctlyPlaced && service.runningOn().stream().allMatch(nodeId -> willStayInSwarm(nodeId, world));
+        return correctlyPlaced
+                && service.runningOn().stream()
+                        .allMatch(nodeId -> willStayInSwarm(nodeId, world) && !mayBeStopping(nodeId, world));
+    }
+
+    /** A paused node has kept its tasks. One that an overruled leader has told to stop is listed as running until it ends. */
+    private static boolean mayBeStopping(String nodeId, World world) {
+        SwarmNode node = world.node(nodeId).orElseThrow();
+        return Recovery.of(world).stream().anyMatch(recovery -> recovery.wasDone(Action.PAUSE, node))
+                && world.transientState().nodeTimers().healthSince(node).isYoungerThan(Timing.WRITER_STOP, world.now());
     }
 
     private static boolean willStayInSwarm(String nodeId, World world) {
