@@ -65,6 +65,9 @@ final class DataChecker {
     /** The branches whose healer was unable to act at some point. */
     private final Set<RaftBranch> healerWasUnavailable = new HashSet<>();
 
+    /** The IDs of the tasks that the old leader had assigned to a node, but not yet started, at a force. */
+    private final Set<String> assignedBeforeForce = new HashSet<>();
+
     DataChecker(Simulation simulation) {
         this.simulation = simulation;
     }
@@ -106,6 +109,8 @@ final class DataChecker {
         for (RaftStore.Task task : branch.store.tasks()) {
             if (byAgent && task.hasRun()) {
                 branch.store.findNodeOf(task).ifPresent(node -> markEndangered(branch, task, node.host()));
+            } else if (task.node().isPresent()) {
+                assignedBeforeForce.add(task.id());
             }
         }
     }
@@ -145,7 +150,9 @@ final class DataChecker {
             simulation.report(new Violation(
                     Violation.Kind.STARTED_WITHOUT_DATA,
                     "s%d starts on %s, and its data is on %s".formatted(task.service(), host, dataHost),
-                    findExemption(branch, hadTimeToPin)));
+                    Exemption.firstOf(
+                            findExemption(branch, hadTimeToPin),
+                            Exemption.DATA_MOVING.when(!hadTimeToPin && assignedBeforeForce.contains(task.id())))));
         }
     }
 

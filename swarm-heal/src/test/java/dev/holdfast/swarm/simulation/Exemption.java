@@ -30,7 +30,10 @@ enum Exemption {
     JOIN_TOKEN_UNSEEN(9),
     /** A manager joined just before the leader was lost, so the agent underestimates the size of the quorum. */
     MEMBER_UNSEEN(9),
-    /** A task with data was moving when the leader was lost, so the location of its newest data is unknown. */
+    /**
+     * Swarm was moving a task with data when it lost its leader. Either the location of the newest data is unknown, or
+     * the next leader, forced or elected, completes the move before a pin can be set.
+     */
     DATA_MOVING(9),
 
     /** No witness on the Swarm's network is reachable, so the host itself may be isolated. */

@@ -74,6 +74,9 @@ final class OperationChecker {
     private static final int MAX_FORCES_PER_COOLDOWN = 3;
     private static final int REFUSALS_BEFORE_GIVING_UP = 2;
 
+    /** Agents retry some changes without end. After about five minutes of that, the cluster counts as settled. */
+    private static final int REFUSALS_BEFORE_SETTLING = 40;
+
     /** How long an evicted or joining manager may need to return without help, as measured with real Docker. */
     private static final long MANAGER_RETURN_TIME = 40_000;
 
@@ -131,7 +134,9 @@ final class OperationChecker {
     /** Checks an operation that the host's agent is sending now. */
     void onOperation(SimulatedHost host, Change change, String subject) {
         host.trace("CALLS " + change + " " + subject);
-        simulation.recordActivity();
+        if (!host.has(Fault.Kind.CHANGES_REJECTED) || countRefusals(host, change) < REFUSALS_BEFORE_SETTLING) {
+            simulation.recordActivity();
+        }
         String description = "%s: %s %s".formatted(host, change, subject);
         // A single journal entry announces a whole batch of pins or drains.
         boolean batched =
@@ -297,10 +302,13 @@ final class OperationChecker {
 
     /** Returns whether Docker has rejected the change often enough for the agent to give up. */
     boolean wasRefusedRepeatedly(SimulatedHost host, Change change) {
-        long refusals = calls.stream()
+        return countRefusals(host, change) >= REFUSALS_BEFORE_GIVING_UP;
+    }
+
+    private long countRefusals(SimulatedHost host, Change change) {
+        return calls.stream()
                 .filter(call -> call.host() == host && call.change() == change && call.refused())
                 .count();
-        return refusals >= REFUSALS_BEFORE_GIVING_UP;
     }
 
     boolean hasDrained(String nodeId) {

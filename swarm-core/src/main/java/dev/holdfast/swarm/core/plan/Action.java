@@ -30,11 +30,11 @@ public enum Action implements LabelledEnum {
 
     // After a force.
     /** Drains the lost nodes, and a node whose Docker is about to restart. */
-    DRAIN(Operation.Drain.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES, Risk.STOPS_TASKS),
+    DRAIN(Operation.Drain.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES, Risk.STOPS_TASKS),
     /** Pauses the other surviving nodes that run services with data. Their tasks keep running. */
-    PAUSE(Operation.Pause.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES),
+    PAUSE(Operation.Pause.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
     /** Sets the Swarm's snapshot interval to 1 and back. The snapshot saves an election after the restart. */
-    SNAPSHOT(Operation.Snapshot.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES),
+    SNAPSHOT(Operation.Snapshot.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
     /** Restarts Docker on the host that has forced, and on a node that the force has cut off. */
     RESTART_DOCKER(
             Operation.RestartDocker.class,
@@ -44,7 +44,7 @@ public enum Action implements LabelledEnum {
             Risk.STOPS_TASKS,
             Risk.COSTS_A_VOTE),
     /** Makes a drained or paused node active again, once its old tasks have ended. */
-    ACTIVATE(Operation.Activate.class, Scope.DOCKER, new Limit(60, Duration.ofMillis(250)), Step.CONTINUES),
+    ACTIVATE(Operation.Activate.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
     /** Starts a container that the restart has left stopped, or that Docker tried before there was a leader. */
     START_CONTAINER(Operation.StartContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
     /** Stops a stopped container that the restart has started, or a task that has outlived a leave. */
@@ -85,7 +85,7 @@ public enum Action implements LabelledEnum {
 
     // Data.
     /** Ties services to the hosts with their data. */
-    PIN(Operation.Pin.class, Scope.DOCKER, new Limit(240, Duration.ofMillis(250)), Step.CONTINUES),
+    PIN(Operation.Pin.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
     /** Removes these pins. It takes its turn, because another host may be relying on them. */
     UNPIN(Operation.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.CONTINUES),
     ;
@@ -124,9 +124,12 @@ public enum Action implements LabelledEnum {
      * The rate limit of an action, which applies per host and per {@linkplain Operation#subject subject}.
      *
      * @param perHour the maximum number of executions within an hour
-     * @param backoff the delay after a failure, which doubles with each consecutive failure
+     * @param backoff the delay after a failure, which doubles with each consecutive failure, five times at most
      */
     public record Limit(int perHour, Duration backoff) {
+        /** For steps that race Swarm's scheduler. The limit lets retries go on for as long as Docker rejects them. */
+        private static final Limit URGENT = new Limit(480, Duration.ofMillis(250));
+
         private static final Duration DEFAULT_BACKOFF = Duration.ofSeconds(30);
 
         static Limit perHour(int times) {

@@ -30,7 +30,7 @@ public record ActionHistory(List<Entry> entries) {
 
     private static final Duration RATE_LIMIT_WINDOW = Duration.ofHours(1);
     private static final Duration MAX_BACKOFF = Duration.ofMinutes(10);
-    private static final int MAX_DOUBLINGS = 10;
+    private static final int MAX_DOUBLINGS = 5;
 
     /** Even a cancelled attempt costs a disk write and requests to the other agents. */
     private static final Duration BACKOFF_AFTER_CANCEL = Duration.ofSeconds(10);
