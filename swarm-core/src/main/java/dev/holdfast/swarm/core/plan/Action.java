@@ -124,11 +124,11 @@ public enum Action implements LabelledEnum {
      * The rate limit of an action, which applies per host and per {@linkplain Operation#subject subject}.
      *
      * @param perHour the maximum number of executions within an hour
-     * @param backoff the delay after a failure, which doubles with each consecutive failure, five times at most
+     * @param backoff the delay after a failure, which doubles with each consecutive failure, four times at most
      */
     public record Limit(int perHour, Duration backoff) {
         /** For steps that race Swarm's scheduler. The limit lets retries go on for as long as Docker rejects them. */
-        private static final Limit URGENT = new Limit(480, Duration.ofMillis(250));
+        private static final Limit URGENT = new Limit(480, Duration.ofMillis(500));
 
         private static final Duration DEFAULT_BACKOFF = Duration.ofSeconds(30);
 

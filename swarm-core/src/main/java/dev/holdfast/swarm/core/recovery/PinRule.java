@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
@@ -91,13 +90,11 @@ public final class PinRule implements Rule {
             return pins;
         }
         TaskMap taskMap = world.persistentState().taskMap();
-        Map<String, TaskMap.Service> services = new HashMap<>();
-        taskMap.services().forEach(service -> services.put(service.spec().id(), service));
         Map<String, ServicePin> plannedPins = new HashMap<>();
         last.outstandingPins().forEach(pin -> plannedPins.put(pin.serviceId(), pin));
         Set<String> pinnedBefore = Recovery.pinnedServices(world);
         for (ServicePin current : DataSafety.pinsForForce(world)) {
-            TaskMap.Service service = Objects.requireNonNull(services.get(current.serviceId()));
+            TaskMap.Service service = taskMap.findService(current.service()).orElseThrow();
             ServicePin planned = plannedPins.get(current.serviceId());
             // A deploy or a rollback may have removed its pin, or the agent did not know the service when it forced.
             boolean lacksPin = pinnedBefore.contains(current.serviceId()) || last.isYoungerThan(Timing.RESCHEDULE);
@@ -124,9 +121,8 @@ public final class PinRule implements Rule {
         TaskMap taskMap = world.persistentState().taskMap();
         boolean fitsPlannedHost = taskMap.nodes().values().stream()
                 .anyMatch(node -> service.isAllowedOn(node.id()) && node.host().equals(plannedHost));
-        // A task that is older than the force had already moved before the leader was lost. So had one on a node that
-        // has
-        // been away since, whatever its clock has recorded.
+        // A task that is older than the force had already moved before the leader was lost. So had one on a node
+        // that has been away since, whatever its clock has recorded.
         boolean startedAfterForce = world.workload().orElseThrow().tasks().stream()
                 .filter(task -> task.serviceId().equals(service.spec().id()) && task.isRunning())
                 .filter(task -> task.nodeId().flatMap(world::node).stream().noneMatch(last::isAway))

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,12 +59,10 @@ public final class RestoreContainersRule implements Rule {
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        if (Recovery.containersBeforeRestart(world).isEmpty()) {
-            return hasJustFoundLeader(world)
-                    ? List.of(new PollRequest(new Query.ListStandaloneContainers(), Timing.POLL_IDLE))
-                    : List.of();
-        }
-        return List.of(new PollRequest(new Query.ListStandaloneContainers(), Timing.POLL_NORMAL));
+        boolean restores = !Recovery.containersBeforeRestart(world).isEmpty();
+        Duration interval = restores ? Timing.POLL_NORMAL : Timing.POLL_IDLE;
+        PollRequest request = new PollRequest(new Query.ListStandaloneContainers(), interval);
+        return restores || hasJustFoundLeader(world) ? List.of(request) : List.of();
     }
 
     /** A node that starts counts as a worker only once it has reached a leader. */

@@ -63,8 +63,7 @@ public final class StoppedTasks {
     private static Optional<ActionHistory.Entry> findStoppingAction(
             SwarmTask task, List<SwarmTask> slot, Map<String, ActionHistory.Entry> entriesByTaskId) {
         // If a force stops a task and Swarm replaces it, the following drain or restart ends the replacement too, or
-        // it fails for want of another service. The journal may name only the first task, so the whole slot is
-        // searched.
+        // it fails for want of another service. The journal may name only the first task, so the whole slot counts.
         boolean mayBeReplacement = task.state() != TaskState.COMPLETE;
         List<SwarmTask> candidates = mayBeReplacement ? slot : List.of(task);
         return candidates.stream()

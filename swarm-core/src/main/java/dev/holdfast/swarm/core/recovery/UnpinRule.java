@@ -66,19 +66,18 @@ public final class UnpinRule implements Rule {
                         .allMatch(nodeId -> taskMap.hostOf(nodeId).equals(pinnedHost));
         return correctlyPlaced
                 && service.runningOn().stream()
-                        .allMatch(nodeId -> willStayInSwarm(nodeId, world) && !mayBeStopping(nodeId, world));
+                        .map(nodeId -> world.node(nodeId).orElse(null))
+                        .allMatch(node -> node != null && willStayInSwarm(node, world) && !mayBeStopping(node, world));
     }
 
     /** A paused node has kept its tasks. One that an overruled leader has told to stop is listed as running until it ends. */
-    private static boolean mayBeStopping(String nodeId, World world) {
-        SwarmNode node = world.node(nodeId).orElseThrow();
+    private static boolean mayBeStopping(SwarmNode node, World world) {
         return Recovery.of(world).stream().anyMatch(recovery -> recovery.wasDone(Action.PAUSE, node))
                 && world.transientState().nodeTimers().healthSince(node).isYoungerThan(Timing.WRITER_STOP, world.now());
     }
 
-    private static boolean willStayInSwarm(String nodeId, World world) {
-        SwarmNode node = world.node(nodeId).orElse(null);
-        if (node == null || Readmission.rejoiningNodeIds(world).contains(nodeId)) {
+    private static boolean willStayInSwarm(SwarmNode node, World world) {
+        if (Readmission.rejoiningNodeIds(world).contains(node.id())) {
             return false;
         }
         boolean reachableInRaft = node.manager().filter(Manager::isReachable).isPresent();

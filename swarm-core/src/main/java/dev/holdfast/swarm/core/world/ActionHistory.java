@@ -29,8 +29,7 @@ public record ActionHistory(List<Entry> entries) {
     private static final int RETAINED_PER_ACTION = 20;
 
     private static final Duration RATE_LIMIT_WINDOW = Duration.ofHours(1);
-    private static final Duration MAX_BACKOFF = Duration.ofMinutes(10);
-    private static final int MAX_DOUBLINGS = 5;
+    private static final int MAX_DOUBLINGS = 4;
 
     /** Even a cancelled attempt costs a disk write and requests to the other agents. */
     private static final Duration BACKOFF_AFTER_CANCEL = Duration.ofSeconds(10);
@@ -222,21 +221,12 @@ public record ActionHistory(List<Entry> entries) {
                 .filter(Entry::wasExecuted)
                 .takeWhile(Entry::failed)
                 .count();
+        // A procedure that is already under way may retry sooner, so that it is not left half done.
+        boolean retriesSooner = action.step() == Action.Step.CONTINUES && base.compareTo(BACKOFF_AFTER_CANCEL) < 0;
         return switch (attempts.getFirst().result()) {
-            case FAILURE -> exponentialBackoff(base, consecutiveFailures);
-            // A procedure that is already under way may retry sooner, so that it is not left half done.
-            case CANCELLED ->
-                action.step() == Action.Step.BEGINS ? BACKOFF_AFTER_CANCEL : min(BACKOFF_AFTER_CANCEL, base);
+            case FAILURE -> base.multipliedBy(1L << Math.min(consecutiveFailures - 1, MAX_DOUBLINGS));
+            case CANCELLED -> retriesSooner ? base : BACKOFF_AFTER_CANCEL;
             case RUNNING, SUCCESS, UNKNOWN, INCOMPLETE -> Duration.ZERO;
         };
-    }
-
-    private static Duration exponentialBackoff(Duration base, long failures) {
-        long doublings = Math.min(failures - 1, MAX_DOUBLINGS);
-        return min(MAX_BACKOFF, base.multipliedBy(1L << doublings));
-    }
-
-    private static Duration min(Duration first, Duration second) {
-        return first.compareTo(second) < 0 ? first : second;
     }
 }

@@ -677,9 +677,9 @@ class RejoinRuleTest {
     }
 
     @Test
-    void doublesJoinBackoffUpToTenMinutes() {
+    void doublesJoinBackoffUpToEightMinutes() {
         leaveSwarm(Result.SUCCESS);
-        for (int backoff : List.of(30, 60, 120, 240, 480, 600, 600, 600)) {
+        for (int backoff : List.of(30, 60, 120, 240, 480, 480, 480, 480)) {
             execute(Decision.JOIN, Result.FAILURE);
             assertThat(decideAfterSeconds(backoff - 1)).isEqualTo(Decision.WAIT_FOR_BACKOFF);
             builder.runSeconds(1);
