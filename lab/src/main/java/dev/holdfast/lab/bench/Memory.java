@@ -1,5 +1,6 @@
 package dev.holdfast.lab.bench;
 
+import java.time.Instant;
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.Lab;
@@ -8,9 +9,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** Resident memory with one virtual router. Holdfast is one of three managers, set up by init and join, and was scraped once. */
+/** Resident memory with one virtual router. Holdfast is one of three managers, set up by init and join, and is in use. */
 record Memory() implements Figure {
-    private static final double LIMIT_MEGABYTES = 130;
+    private static final double LIMIT_MEGABYTES = 160;
+    private static final Duration SCRAPE_INTERVAL = Duration.ofSeconds(15);
 
     @Override
     public String key() {
@@ -30,26 +32,33 @@ record Memory() implements Figure {
     @Override
     public Map<String, Reading> measure(Contender contender, Plan plan) {
         try (Lab lab = Lab.create("bench")) {
-            long pid = contender == Contender.HOLDFAST
-                    ? firstOfThreeManagers(lab)
-                    : contender
-                            .launch(lab.host("node"), RouterConfig.one(2, 1000, Pair.LOW))
-                            .process()
-                            .pid();
-            Pair.pass(plan.memory());
-            return Map.of(
-                    "rss",
-                    Reading.of(Usage.of(pid).residentBytes() / 1e6)
-                            .noting(plan.memory().toSeconds() + " s after the start"));
+            if (contender != Contender.HOLDFAST) {
+                // keepalived allocates nothing more after its start.
+                Running router = contender.launch(lab.host("node"), RouterConfig.one(2, 1000, Pair.LOW));
+                Pair.pass(Plan.QUICK.memory());
+                return read(router.process().pid(), Plan.QUICK.memory());
+            }
+            AgentProcess agent = firstOfThreeManagers(lab);
+            Instant end = Instant.now().plus(plan.memory());
+            while (Instant.now().isBefore(end)) {
+                agent.metrics();
+                agent.cluster();
+                Pair.pass(SCRAPE_INTERVAL);
+            }
+            return read(agent.process().pid(), plan.memory());
         }
     }
 
-    private static long firstOfThreeManagers(Lab lab) {
+    private static Map<String, Reading> read(long pid, Duration age) {
+        return Map.of("rss", Reading.of(Usage.of(pid).residentBytes() / 1e6).noting(age.toSeconds() + " s after the start"));
+    }
+
+    private static AgentProcess firstOfThreeManagers(Lab lab) {
         AgentCluster cluster = new AgentCluster();
         List<AgentProcess> agents = SwarmCluster.start(lab, 3, 0).managers().stream()
                 .map(engine -> cluster.add(engine, ""))
                 .toList();
         agents.getFirst().awaitSwarmState("HAS_LEADER", Duration.ofMinutes(1));
-        return agents.getFirst().process().pid();
+        return agents.getFirst();
     }
 }

@@ -36,7 +36,7 @@ record Plan(
             Duration.ofSeconds(60),
             5,
             10,
-            Duration.ofMinutes(5),
+            Duration.ofMinutes(30),
             3,
             Duration.ofMinutes(5));
 

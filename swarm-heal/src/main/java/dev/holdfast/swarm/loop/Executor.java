@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.loop;
 
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -130,10 +131,11 @@ final class Executor {
     private ActionHistory.Entry executeAndJournal(Plan.Act act, ActionHistory.Entry entry) {
         LOG.warn(
                 "Swarm: {}: {} [{}]", (act.kind() + " " + act.subject()).strip(), act.explanation(), act.reasonLabel());
+        List<Manager> managersBefore = world.get().managers();
         ApiReply<String> reply = tryExecute(act.operation());
         if (act.action() == Action.FORCE) {
             try {
-                reply = verifyLeadership(reply);
+                reply = verifyLeadership(reply, managersBefore);
             } catch (RuntimeException e) {
                 reply = failure(e);
             }
@@ -327,15 +329,18 @@ final class Executor {
     }
 
     /** Judges a force by whether this node becomes the leader, because a successful force can return an error. */
-    private ApiReply<String> verifyLeadership(ApiReply<String> reply) {
+    private ApiReply<String> verifyLeadership(ApiReply<String> reply, List<Manager> managersBefore) {
         boolean isLeader = environment
                 .clock()
                 .await(() -> queries.run(new Query.PollDocker()).snapshot().selfIsLeader(), LEADERSHIP_TIMEOUT);
         SwarmSnapshot snapshot = world.get().docker().snapshot().orElseThrow();
         String text = reply.describe() + "; afterwards: " + snapshot.state() + ", " + snapshot.detail();
-        // After an error, a leader among several managers has won an ordinary election.
+        // After an error, a leader may have won an ordinary election. Only a force removes members from Raft, and
+        // another manager may have joined it already.
+        List<String> members = snapshot.managers().stream().map(Manager::id).toList();
+        boolean removedMembers = members.size() == 1 || managersBefore.stream().anyMatch(old -> !members.contains(old.id()));
         boolean forced = isLeader
-                && (reply instanceof ApiReply.Ok<String> || snapshot.managers().size() == 1);
+                && (reply instanceof ApiReply.Ok<String> || removedMembers);
         return forced ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
     }
 
