@@ -116,7 +116,8 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
             return value.equals(OFF) ? Optional.empty() : Optional.of(AlertsReader.parseUrl(value));
         } catch (IllegalArgumentException e) {
             // The cause is left out, because it quotes the URL.
-            throw new IllegalArgumentException("the alert URL must begin with https:// or http://, or be off");
+            throw new IllegalArgumentException(
+                    "the alert URL must be https:// or http:// with a valid host and port, or off");
         }
     }
 

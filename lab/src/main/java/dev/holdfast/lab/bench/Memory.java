@@ -1,11 +1,11 @@
 package dev.holdfast.lab.bench;
 
-import java.time.Instant;
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.SwarmCluster;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
@@ -50,7 +50,8 @@ record Memory() implements Figure {
     }
 
     private static Map<String, Reading> read(long pid, Duration age) {
-        return Map.of("rss", Reading.of(Usage.of(pid).residentBytes() / 1e6).noting(age.toSeconds() + " s after the start"));
+        return Map.of(
+                "rss", Reading.of(Usage.of(pid).residentBytes() / 1e6).noting(age.toSeconds() + " s after the start"));
     }
 
     private static AgentProcess firstOfThreeManagers(Lab lab) {

@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.loop;
 
-import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
@@ -338,9 +338,9 @@ final class Executor {
         // After an error, a leader may have won an ordinary election. Only a force removes members from Raft, and
         // another manager may have joined it already.
         List<String> members = snapshot.managers().stream().map(Manager::id).toList();
-        boolean removedMembers = members.size() == 1 || managersBefore.stream().anyMatch(old -> !members.contains(old.id()));
-        boolean forced = isLeader
-                && (reply instanceof ApiReply.Ok<String> || removedMembers);
+        boolean removedMembers =
+                members.size() == 1 || managersBefore.stream().anyMatch(old -> !members.contains(old.id()));
+        boolean forced = isLeader && (reply instanceof ApiReply.Ok<String> || removedMembers);
         return forced ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
     }
 

@@ -211,7 +211,7 @@ public final class ClusterFindings {
                     checkCable(agents.getFirst()));
         } else {
             String cause = isHeardAsMaster(agent)
-                    ? "It is still MASTER, so it runs keepalived, or "
+                    ? "It was MASTER a moment ago. It has just failed, runs keepalived, or "
                     : "It is off or cut off, Holdfast does not run there, or ";
             add(code, host, host + " is down", cause + firewall, remedyForLostHosts());
         }

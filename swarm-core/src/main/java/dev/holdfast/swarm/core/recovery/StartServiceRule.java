@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * Restarts the services whose tasks Holdfast stopped while it healed the Swarm, and that Swarm does not replace
@@ -41,9 +40,9 @@ public final class StartServiceRule implements Rule {
         List<Plan.Act> actions = new ArrayList<>();
         for (SwarmService service : workload.services()) {
             List<SwarmTask> tasks = tasksOf.apply(service);
-            boolean startDue = tasks.stream()
-                    .filter(task -> stoppedBy.containsKey(task) && !mayLackDatabase(task, workload))
-                    .anyMatch(task -> Recovery.isStartDue(service, Objects.requireNonNull(stoppedBy.get(task)), world));
+            boolean startDue = stoppedBy.entrySet().stream()
+                    .filter(stop -> tasks.contains(stop.getKey()) && !mayLackDatabase(stop.getKey(), workload))
+                    .anyMatch(stop -> Recovery.isStartDue(service, stop.getValue(), world));
             if (startDue && StoppedTasks.mayStart(service, tasks, stoppedBy.keySet())) {
                 actions.add(new Plan.Act(
                         new Operation.StartService(service.id()), Reason.STOPPED_BY_FORCE, service.name()));

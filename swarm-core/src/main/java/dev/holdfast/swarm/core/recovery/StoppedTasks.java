@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -37,16 +38,10 @@ public final class StoppedTasks {
     public static Map<SwarmTask, ActionHistory.Entry> findUnreplaced(World world, List<SwarmTask> tasks) {
         Map<String, ActionHistory.Entry> entriesByTaskId = Recovery.stopsByTaskId(world);
 
-        Set<String> affectedServiceIds = tasks.stream()
-                .filter(task -> entriesByTaskId.containsKey(task.id()))
-                .map(SwarmTask::serviceId)
-                .collect(Collectors.toSet());
-        List<SwarmTask> affectedTasks = tasks.stream()
-                .filter(task -> affectedServiceIds.contains(task.serviceId()))
-                .toList();
-        var slotOf = SwarmTask.bySlot(affectedTasks);
+        Optional<ActionHistory.Entry> force = Recovery.afterLastForce(world).map(Recovery::forceEntry);
+        var slotOf = SwarmTask.bySlot(tasks);
         Map<SwarmTask, ActionHistory.Entry> unreplaced = new HashMap<>();
-        for (SwarmTask task : affectedTasks) {
+        for (SwarmTask task : tasks) {
             List<SwarmTask> slot = slotOf.apply(task);
             // Leaders date tasks by their own clocks, so an earlier task that Swarm has shut down may look newer.
             boolean exitedOnOurStop = task.state() == TaskState.COMPLETE && entriesByTaskId.containsKey(task.id());
@@ -54,14 +49,17 @@ public final class StoppedTasks {
                     .filter(other -> !exitedOnOurStop || !wasDrained(other))
                     .toList();
             if (hasEnded(task) && isLastInSlot(task, rivals)) {
-                findStoppingAction(task, slot, entriesByTaskId).ifPresent(entry -> unreplaced.put(task, entry));
+                findStoppingAction(task, slot, entriesByTaskId, force).ifPresent(entry -> unreplaced.put(task, entry));
             }
         }
         return Map.copyOf(unreplaced);
     }
 
     private static Optional<ActionHistory.Entry> findStoppingAction(
-            SwarmTask task, List<SwarmTask> slot, Map<String, ActionHistory.Entry> entriesByTaskId) {
+            SwarmTask task,
+            List<SwarmTask> slot,
+            Map<String, ActionHistory.Entry> entriesByTaskId,
+            Optional<ActionHistory.Entry> force) {
         // If a force stops a task and Swarm replaces it, the following drain or restart ends the replacement too, or
         // it fails for want of another service. The journal may name only the first task, so the whole slot counts.
         boolean mayBeReplacement = task.state() != TaskState.COMPLETE;
@@ -70,6 +68,10 @@ public final class StoppedTasks {
                 .map(candidate -> entriesByTaskId.get(candidate.id()))
                 .filter(Objects::nonNull)
                 .max(Comparator.comparing(ActionHistory.Entry::startedAt))
+                // A replica may have exited before the force or run elsewhere, and use up its attempts during the heal.
+                .or(() -> force.filter(entry -> mayBeReplacement
+                        && task.slot() > 0
+                        && task.timestamp().isAfter(entry.startedAt().wall())))
                 .filter(entry ->
                         task.timestamp().isBefore(entry.startedAt().wall().plus(Timing.SIDE_EFFECTS)));
     }
@@ -88,7 +90,7 @@ public final class StoppedTasks {
 
     private static boolean hasEnded(SwarmTask task) {
         return task.desiredState() == TaskState.SHUTDOWN
-                && (List.of(TaskState.COMPLETE, TaskState.FAILED).contains(task.state()) || wasDrained(task));
+                && (task.state() == TaskState.COMPLETE || task.hasFailedSince(Instant.EPOCH) || wasDrained(task));
     }
 
     /**

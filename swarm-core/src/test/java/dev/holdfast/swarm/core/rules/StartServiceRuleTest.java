@@ -13,6 +13,8 @@ import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests that the agent restarts a service that its force ({@code docker swarm init --force-new-cluster}) has
@@ -151,6 +153,33 @@ class StartServiceRuleTest {
         host.tasks.set(2, new TaskBuilder("d", "db").build());
 
         assertThat(host.runSeconds(30).count(Action.START_SERVICE)).isEqualTo(1);
+    }
+
+    /** The journal names none of its tasks, because it had exited before the force, or ran on another host. */
+    @ParameterizedTest
+    @CsvSource({
+        "FAILED, 1, 20, 1",
+        "REJECTED, 1, 20, 1",
+        "SHUTDOWN, 1, 20, 1",
+        "COMPLETE, 1, 20, 0",
+        "FAILED, 0, 20, 0",
+        "FAILED, 1, -60, 0",
+        "FAILED, 1, 200, 0"
+    })
+    void startsServiceThatSwarmGaveUpDuringHeal(TaskState state, int slot, int secondsAfterForce, int starts) {
+        host.force();
+        host.tasks.set(
+                0,
+                replacement()
+                        .slot(slot)
+                        .desired(TaskState.SHUTDOWN)
+                        .state(state)
+                        .updatedAt(host.now().plusSeconds(secondsAfterForce))
+                        .build());
+
+        restartAgentAndRun();
+
+        assertThat(host.count(Action.START_SERVICE)).isEqualTo(starts);
     }
 
     @Test
