@@ -198,6 +198,62 @@ class DataTest {
         });
     }
 
+    /** One client exits on the survivor before the force, and the other is lost with the database. */
+    @Test
+    void startsClientsThatUsedUpTheirAttemptsWhileDatabaseWasAway(Lab lab) throws Exception {
+        SwarmTrial.run("clients run out of attempts without their database", lab, Setup.of(2), trial -> {
+            Dockerd survivor = trial.manager(1);
+            Dockerd dataHost = trial.manager(2);
+            scheduleOnlyOn(trial, "m2");
+            Swarm.createWebService(
+                    survivor, "db", List.of("--network=backend", "--endpoint-mode=dnsrr", "--mount=src=db,dst=/data"));
+            Await.until("db to run", SwarmTrial.RAFT, () -> runs(dataHost, "db"));
+            for (Dockerd home : List.of(dataHost, survivor)) {
+                scheduleOnlyOn(trial, home.host().name());
+                Swarm.createService(
+                        survivor,
+                        "client-" + home.host().name(),
+                        List.of("--network=backend", "--restart-max-attempts=3", "--stop-signal=KILL"),
+                        "sh",
+                        "-c",
+                        "while /bin/busybox ping -c 1 -W 3 db; do /bin/busybox sleep 1; done; exit 1");
+                Await.until("the client to run", SwarmTrial.RAFT, () -> runs(home, "client"));
+            }
+            survivor.docker("node", "update", "--availability=active", "m2");
+            awaitStatus(trial.agent(survivor), ADVICE);
+
+            loseLeader(trial);
+            Await.until(
+                    "the restart of Docker",
+                    SwarmTrial.REUNION,
+                    () -> survivor.disruptiveActions().size() > 1);
+            Await.until(
+                    "Swarm to give up both clients while db waits",
+                    SwarmTrial.REUNION,
+                    () -> hasDbTask(survivor, "pending")
+                            && clientStates(survivor).isEmpty());
+
+            dataHost.host().link().restore();
+            trial.agent(dataHost).restart();
+            List<String> running = List.of("running", "running");
+            Await.untilEqual("both clients", SwarmTrial.REUNION, () -> clientStates(survivor), running);
+            Await.holdsFor(
+                    "both clients",
+                    SwarmTrial.SOON,
+                    () -> clientStates(survivor).equals(running));
+        });
+    }
+
+    /** Returns the states of the clients' tasks that Swarm has not shut down. */
+    private static List<String> clientStates(Dockerd manager) {
+        return manager.get("/tasks")
+                .valueStream()
+                .filter(task -> task.at("/Spec/RestartPolicy/MaxAttempts").asInt() > 0)
+                .filter(task -> !task.path("DesiredState").asText().equals("shutdown"))
+                .map(task -> task.at("/Status/State").asText())
+                .toList();
+    }
+
     /** Starts a service that ignores SIGTERM for a minute, and keeps appending its container's id to a file. */
     private static void createSlowWriter(Dockerd manager, String name, Dockerd home, Path data) {
         Swarm.createService(
