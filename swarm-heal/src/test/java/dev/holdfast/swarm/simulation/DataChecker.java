@@ -182,8 +182,9 @@ final class DataChecker {
         }
         boolean startedByThisBranch =
                 branch.store.tasks().stream().anyMatch(known -> known.id().equals(task.id()) && known.hasRun());
-        boolean watchedByHealer = branch.forcedDaemon.get().host.reachesAgentOf(host)
-                && simulation.operationChecker.hasDrained(task.node().orElseThrow());
+        SimulatedHost healer = branch.forcedDaemon.get().host;
+        boolean watchedByHealer = healer.reachesAgentOf(host)
+                && simulation.operationChecker.hasDrained(healer, task.node().orElseThrow());
         return !startedByThisBranch && !watchedByHealer;
     }
 

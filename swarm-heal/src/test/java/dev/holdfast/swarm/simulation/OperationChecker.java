@@ -311,9 +311,10 @@ final class OperationChecker {
                 .count();
     }
 
-    boolean hasDrained(String nodeId) {
+    boolean hasDrained(SimulatedHost host, String nodeId) {
         return calls.stream()
-                .anyMatch(
-                        call -> call.change() == Change.DRAIN && call.subject().equals(nodeId));
+                .anyMatch(call -> call.host() == host
+                        && call.change() == Change.DRAIN
+                        && call.subject().equals(nodeId));
     }
 }

@@ -98,11 +98,11 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
                         .allMatch(dataHosts::contains);
     }
 
-    /** Returns whether a leader could start the service without its data on one of the given nodes. */
-    public boolean mayMoveTo(Set<String> nodes, TaskMap taskMap) {
+    /** Returns whether a leader could start the service without its data on any node. A lost one may return. */
+    public boolean mayMove(TaskMap taskMap) {
         // Swarm never replaces the task of a one-shot service (restart policy "none").
         return !spec().oneShot()
-                && nodes.stream()
+                && taskMap.nodes().keySet().stream()
                         .anyMatch(node -> taskMap.mayStart(service, node) && lacksData(service, node, taskMap));
     }
 

@@ -14,7 +14,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -154,9 +153,8 @@ public final class DataSafety {
             return Optional.of(new Plan.Refuse(Reason.DATA_UNKNOWN, advice));
         }
         TaskMap taskMap = world.persistentState().taskMap();
-        Set<String> survivingNodes = survivors.get().nodeIds();
         Stream<DataRisk> movable = DataRisk.findAll(taskMap).stream()
-                .filter(risk -> risk.mayMoveTo(survivingNodes, taskMap))
+                .filter(risk -> risk.mayMove(taskMap))
                 .map(risk -> markIfMoving(risk, survivors.get(), taskMap));
         return refuseIfUnpinnable(movable, "; " + advice + ". To prevent it, while there is a leader: ");
     }

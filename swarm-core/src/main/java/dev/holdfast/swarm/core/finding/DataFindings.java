@@ -97,7 +97,7 @@ public final class DataFindings {
 
     private static Optional<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
         List<DataRisk> risks = DataRisk.findAll(taskMap).stream()
-                .filter(risk -> risk.mayMoveTo(taskMap.nodes().keySet(), taskMap))
+                .filter(risk -> risk.mayMove(taskMap))
                 .toList();
         // The pin of a heal ends, so it does not end the warning.
         Stream<SwarmService> pinnedByHeal =
