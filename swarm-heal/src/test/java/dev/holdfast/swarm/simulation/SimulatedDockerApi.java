@@ -612,9 +612,15 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<SwarmInventory> readInventory() {
-        return callLeader(store -> new SwarmInventory(store.services().stream()
-                .map(service -> new SwarmInventory.Item("service", service.id(), service.id(), ""))
-                .toList()));
+        return callLeader(store -> {
+            List<SwarmInventory.Item> items = new ArrayList<>();
+            store.services()
+                    .forEach(service -> items.add(new SwarmInventory.Item("service", service.id(), service.id(), "")));
+            if (store.hasConfig()) {
+                items.add(new SwarmInventory.Item("config", CONFIG.name(), CONFIG.name(), ""));
+            }
+            return new SwarmInventory(items);
+        });
     }
 
     /**
