@@ -147,11 +147,15 @@ final class DataChecker {
         if (endangeredByAgent && !findsItsData) {
             originalHosts.putIfAbsent(slot, dataHost);
             boolean hadTimeToPin = secondsAbleToPin.getOrDefault(branch, 0) >= SECONDS_TO_PIN;
+            // That move was judged by itself. Since then the service has data on two hosts, and no pin fits both.
+            boolean otherReplicaMoved = originalHosts.keySet().stream()
+                    .anyMatch(other -> other.service() == slot.service() && !other.equals(slot));
             simulation.report(new Violation(
                     Violation.Kind.STARTED_WITHOUT_DATA,
                     "s%d starts on %s, and its data is on %s".formatted(task.service(), host, dataHost),
                     Exemption.firstOf(
                             findExemption(branch, hadTimeToPin),
+                            Exemption.REPLICAS_WITH_DATA.when(otherReplicaMoved),
                             Exemption.DATA_MOVING.when(!hadTimeToPin && assignedBeforeForce.contains(task.id())))));
         }
     }

@@ -41,7 +41,8 @@ import java.util.stream.Stream;
  * @param clusterId the cluster that the managers belong to
  * @param lost the managers that are currently lost, in the order in which they were lost
  * @param hadLeaderUntil an upper estimate of how long this quorum kept its leader after the loss
- * @param evicted whether this node turned into a worker right after it had a leader
+ * @param evicted whether this node has turned into a worker while a manager was lost
+ * @param evictedWithLeader whether it had a leader right before that
  * @param forceNoticedAt when the latest force was detected; identifies the set of changes that this force dropped
  * @param superseded the force that superseded this node's state, until all dropped changes are redeployed or dismissed
  */
@@ -50,10 +51,11 @@ public record LostManagers(
         List<LostManager> lost,
         Instant hadLeaderUntil,
         boolean evicted,
+        boolean evictedWithLeader,
         Optional<Instant> forceNoticedAt,
         Optional<Superseded> superseded) {
     static final LostManagers INITIAL = new LostManagers(
-            Optional.empty(), List.of(), Instant.EPOCH, /* evicted= */ false, Optional.empty(), Optional.empty());
+            Optional.empty(), List.of(), Instant.EPOCH, false, false, Optional.empty(), Optional.empty());
 
     /** How long a manager must be healthy again to count as returned. By then its agent has reported any force. */
     private static final Duration RETURN_GRACE = Duration.ofSeconds(30);
@@ -136,8 +138,10 @@ public record LostManagers(
         if (!(completed.query() instanceof Query.PollDocker)) {
             return this;
         }
-        if (wasJustEvicted(snapshot, world)) {
-            return new LostManagers(clusterId, lost, hadLeaderUntil, /* evicted= */ true, forceNoticedAt, superseded);
+        if (snapshot.state() == SwarmState.WORKER && !lost.isEmpty() && !evicted) {
+            boolean hadLeader = world.docker().lastLeaderId().isPresent()
+                    && world.docker().leaderSeenAt().isYoungerThan(EVICTION_WINDOW, world.now());
+            return new LostManagers(clusterId, lost, hadLeaderUntil, true, hadLeader, forceNoticedAt, superseded);
         }
         if (snapshot.state() == SwarmState.HAS_LEADER && snapshot.cluster().isPresent()) {
             return updateWithLeader(snapshot.cluster().get().id(), snapshot, world);
@@ -150,15 +154,8 @@ public record LostManagers(
                 .anyMatch(received -> received.value().request() instanceof PeerRequest.Dismiss);
     }
 
-    private boolean wasJustEvicted(SwarmSnapshot snapshot, World world) {
-        return snapshot.state() == SwarmState.WORKER
-                && !lost.isEmpty()
-                && world.docker().lastLeaderId().isPresent()
-                && world.docker().leaderSeenAt().isYoungerThan(EVICTION_WINDOW, world.now());
-    }
-
     private LostManagers withSuperseded(Optional<Superseded> latest) {
-        return new LostManagers(clusterId, lost, hadLeaderUntil, evicted, forceNoticedAt, latest);
+        return new LostManagers(clusterId, lost, hadLeaderUntil, evicted, evictedWithLeader, forceNoticedAt, latest);
     }
 
     /** Puts the changes that are still not redeployed into the notice, or ends the notice if there are none. */
@@ -191,24 +188,18 @@ public record LostManagers(
         // Once a lost manager is back, the current leader may stem from its force, and proves nothing about the old
         // quorum.
         Instant leaderUntil = returned.isEmpty() ? estimateLeaderUntil(stillLost, now) : hadLeaderUntil;
-        return new LostManagers(
-                Optional.of(cluster), stillLost, leaderUntil, /* evicted= */ false, forceNoticedAt, superseded);
+        return new LostManagers(Optional.of(cluster), stillLost, leaderUntil, false, false, forceNoticedAt, superseded);
     }
 
     /** Creates the notice, which records whether this node's quorum still had a leader at the time of the force. */
     private LostManagers supersededBy(DetectedForce force, String cluster, Instant now) {
-        boolean hadLeaderAtThisForce = evicted || force.at().isBefore(hadLeaderUntil);
+        boolean hadLeaderAtThisForce = evictedWithLeader || force.at().isBefore(hadLeaderUntil);
         boolean hadLeaderAtEarlierForce =
                 superseded.isPresent() && superseded.get().quorumHadLeader();
         Superseded notice = new Superseded(
                 force.manager().host(), hadLeaderAtThisForce || hadLeaderAtEarlierForce, Optional.empty(), List.of());
         return new LostManagers(
-                Optional.of(cluster),
-                List.of(),
-                hadLeaderUntil,
-                /* evicted= */ false,
-                Optional.of(now),
-                Optional.of(notice));
+                Optional.of(cluster), List.of(), hadLeaderUntil, false, false, Optional.of(now), Optional.of(notice));
     }
 
     private List<LostManager> findLostManagers(SwarmSnapshot snapshot, World world) {
@@ -310,8 +301,8 @@ public record LostManagers(
         Optional<LostManager> lostInEarlierEpoch =
                 lost.stream().filter(manager -> manager.epoch() < currentEpoch).findFirst();
         Optional<LostManager> forcer = lostLeader.isPresent() ? lostLeader : lostInEarlierEpoch;
-        // The time of the force is unknown, so the time of the loss stands in for it.
-        return forcer.map(manager -> new DetectedForce(manager, manager.since()));
+        // The time of the force is unknown, so only the eviction can tell that this quorum outlived it.
+        return forcer.map(manager -> new DetectedForce(manager, Instant.MAX));
     }
 
     private static boolean hasSameLeader(AgentReport report, SwarmSnapshot snapshot) {
