@@ -192,9 +192,19 @@ final class EndStateChecker {
                         docker + " is no manager",
                         Exemption.SWITCHED_OFF.when(mustRejoin && isRejoinDisabled()),
                         Exemption.JOIN_TOKEN_UNSEEN.when(mustRejoin && tokenVisibleSeconds[docker.host.id] == 0),
+                        Exemption.MEMBER_UNSEEN.when(
+                                joinedOverruledQuorum(docker, branch) && docker.host.isRefusing(Reason.NOT_READMITTED)),
                         Exemption.REPLICAS_WITH_DATA.when(mustRejoin && scenario.hasReplicasWithData()));
             }
         }
+    }
+
+    /** Returns whether the operator has joined the node to the old Raft group after the force. */
+    private boolean joinedOverruledQuorum(SimulatedDocker docker, RaftBranch branch) {
+        return docker.findNodeIn(branch).isEmpty()
+                && scenario.faults().stream()
+                        .filter(fault -> fault.kind() == Fault.Kind.MANUAL_REJOIN && fault.host() == docker.host.id)
+                        .anyMatch(fault -> fault.startSecond() * 1000L > branch.createdAt);
     }
 
     private void checkLeftovers(RaftBranch branch) {
@@ -336,8 +346,10 @@ final class EndStateChecker {
         return Exemption.firstOf(
                 Exemption.FORCED_BY_OPERATOR.when(stoppedByOperator),
                 Exemption.STOPPED_BY_OTHER_BRANCH.when(stoppedByOtherBranch),
-                branch.forcedDaemon.flatMap(
-                        forced -> exemptionForGivingUp(forced.host, OperationChecker.Change.START_SERVICE)),
+                // The host that stopped the service starts it, also if another host has forced since.
+                simulation.hosts.stream()
+                        .flatMap(host -> exemptionForGivingUp(host, OperationChecker.Change.START_SERVICE).stream())
+                        .findFirst(),
                 nodeWithoutOverlay.flatMap(this::exemptionForMissingRestart));
     }
 
@@ -350,9 +362,11 @@ final class EndStateChecker {
     }
 
     private Optional<Exemption> exemptionForMissingRestart(SimulatedDocker docker) {
-        // With two members, the quorum needs both votes, so restarting either daemon loses it.
-        boolean voteStillNeeded =
-                docker.branch.store.memberCount() == 2 || docker.host.isRefusing(Reason.WOULD_LOSE_QUORUM);
+        // With two members, the quorum needs both votes, so restarting either daemon loses it. Without a peer
+        // channel, no agent confirms the other votes.
+        boolean voteStillNeeded = docker.branch.store.memberCount() == 2
+                || !scenario.hasPeerChannel()
+                || docker.host.isRefusing(Reason.WOULD_LOSE_QUORUM);
         return Exemption.firstOf(
                 exemptionForGivingUp(docker.host, OperationChecker.Change.RESTART),
                 Exemption.FORCED_BY_OPERATOR.when(docker.forced == SimulatedDocker.Forced.BY_OPERATOR),

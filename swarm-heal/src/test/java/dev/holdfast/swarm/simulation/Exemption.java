@@ -28,7 +28,10 @@ enum Exemption {
     CLOCK_JUMPED(9),
     /** A manager dropped out before its agent could ever save the join token, which no other agent may send. */
     JOIN_TOKEN_UNSEEN(9),
-    /** A manager joined just before the leader was lost, so the agent underestimates the size of the quorum. */
+    /**
+     * A manager joined where the agent could not see it: just before the leader was lost, so that the agent miscounts
+     * the quorum, or on the overruled side, so that the healer does not readmit it.
+     */
     MEMBER_UNSEEN(9),
     /**
      * Swarm was moving a task with data when it lost its leader. Either the location of the newest data is unknown, or

@@ -75,13 +75,16 @@ final class MissingForceChecker {
                                 < ForceChecker.DETECTION_MILLIS);
     }
 
-    /** Returns whether a task with data was moving when the leader was lost. A move lasts until the old task ends. */
+    /** Returns whether a task with data was moving when the leader was lost: the old one runs, or the new one waits. */
     private boolean isDataMoving(SimulatedDocker docker) {
         long gap = Math.abs(simulation.scheduler.lastDataMoveAt - docker.branch.lastQuorumAt);
         boolean oldTaskStillRuns = simulation.daemons.stream()
                 .flatMap(other -> other.containers.stream())
                 .anyMatch(task -> scenario.services().get(task.service()).hasData() && !docker.replica.isDesired(task));
-        return gap <= ForceChecker.TASK_MOVE_DETECTION_MILLIS || oldTaskStillRuns;
+        boolean newTaskWaits = docker.replica.tasks().stream()
+                .filter(task -> scenario.services().get(task.service()).hasData())
+                .anyMatch(task -> task.desired() && task.node().isPresent() && !task.hasRun());
+        return gap <= ForceChecker.TASK_MOVE_DETECTION_MILLIS || oldTaskStillRuns || newTaskWaits;
     }
 
     /** Returns whether the host is a MASTER, or reaches a MASTER that could delegate the heal to it. */

@@ -188,7 +188,9 @@ final class Simulation implements AutoCloseable {
     private Progress assessProgress() {
         long sinceLastFault = time.now() - lastFaultChangeAt;
         long idleTime = time.now() - lastActivityAt;
-        if (sinceLastFault >= RATE_LIMIT_TIMEOUT + HEAL_TIMEOUT) {
+        // Crashes go on after the last fault, and the attempts that they interrupt may use up a second hour's limit.
+        int rateLimitWindows = scenario.has(Scenario.Trait.CRASHES) ? 2 : 1;
+        if (sinceLastFault >= rateLimitWindows * RATE_LIMIT_TIMEOUT + HEAL_TIMEOUT) {
             return Progress.READY_FOR_CHECK;
         }
         boolean managerLacksLeader =
