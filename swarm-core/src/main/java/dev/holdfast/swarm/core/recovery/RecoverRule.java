@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -81,11 +82,25 @@ public final class RecoverRule implements Rule {
 
     private static Plan planRestart(Recovery recovery, World world) {
         Timestamp stopDeadline = recovery.lastProgress().plus(Timing.TASK_STOP);
-        boolean tasksAreStopping = recovery.isDrained() && !world.containers().isEmpty();
+        boolean tasksAreStopping = recovery.isDrained() && (!world.containers().isEmpty() || wouldLosePorts(world));
         if (tasksAreStopping && world.now().isBefore(stopDeadline)) {
             return new Plan.Wait(Reason.OLD_TASKS_RUN, stopDeadline);
         }
         return restartDocker(world, Reason.RECOVERING);
+    }
+
+    /**
+     * A drain replaces a task only after its restart delay. If Docker restarts before that, the starting leader creates
+     * the replacement, and gives it no ports unless it has a network ({@code allocateTasks} in SwarmKit).
+     */
+    private static boolean wouldLosePorts(World world) {
+        return world.workload().stream()
+                .anyMatch(workload -> workload.services().stream()
+                        .filter(service -> service.ports().stream().anyMatch(port -> !port.ingress()))
+                        .map(SwarmTask.byService(workload.tasks()))
+                        .flatMap(List::stream)
+                        .filter(task -> task.nodeId().equals(world.nodeId()))
+                        .anyMatch(task -> task.isWanted() && !task.onOverlay()));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.NodeBuilder;
@@ -334,6 +335,18 @@ class RecoveryTest {
         host.force().runSeconds(SECONDS_INCLUDING_RESTART);
         host.proxy = RecoveryFixture.proxyContainer(/* running= */ true, /* startedAt= */ host.now());
         assertThat(host.runSeconds(60).actionLog()).isEqualTo(FULL_RECOVERY);
+    }
+
+    @Test
+    void restartsDockerOnlyAfterDrainHasReplacedTaskWithHostPortAndNoNetwork() {
+        host.web = RecoveryFixture.webService()
+                .ports(List.of(new SwarmService.PublishedPort("tcp", 80, /* ingress= */ false)))
+                .build();
+        assertThat(host.force().runSeconds(10).count(Action.RESTART_DOCKER)).isZero();
+
+        host.tasks.clear();
+
+        assertThat(host.runSeconds(3).count(Action.RESTART_DOCKER)).isOne();
     }
 
     @Test
