@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.rules;
 
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.NodeBuilder;
@@ -15,6 +14,7 @@ import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.finding.Finding;
