@@ -134,7 +134,7 @@ public record HostSurvey(
                 FindingCode.SNAPSHOT_INTERVAL_LONG,
                 Finding.SWARM,
                 "A heal of this Swarm could be quicker",
-                "This setting saves it an election. It restarts nothing, and Docker writes a little more while services change.",
+                "This setting can save it an election. It restarts nothing, and Docker writes a little more while services change.",
                 "sudo docker swarm update --snapshot-interval 10"));
     }
 
