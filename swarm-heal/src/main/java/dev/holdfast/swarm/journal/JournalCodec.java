@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes the lines of the {@link Journal}, one JSON object per line. An operation has one line from
@@ -48,7 +49,7 @@ final class JournalCodec {
                 .put("state", state.map(SwarmState::name).orElse("unknown"))
                 .put("decision", plan.kind())
                 .put("reason", plan.reasonLabel())
-                .put("detail", plan.detail().orElse(""))
+                .put("detail", plan.detail().orElse(null))
                 .toString();
     }
 
@@ -69,7 +70,7 @@ final class JournalCodec {
         ObjectNode line = newLine(entry.endedAt().wall(), eventName(entry.action(), running))
                 .put("id", HexFormat.of().toHexDigits(entry.id()))
                 .put("action", entry.action().label())
-                .put("subject", entry.act().subject())
+                .put("subject", emptyToNull(entry.act().subject()))
                 .put("reason", entry.act().reasonLabel());
         if (!running) {
             line.put("result", entry.result().label())
@@ -79,7 +80,7 @@ final class JournalCodec {
                 .put("boot", boot)
                 .put("begun", entry.startedAt().nanos())
                 .put("at", entry.endedAt().nanos()));
-        return line.put("detail", running ? entry.act().explanation() : entry.message())
+        return line.put("detail", emptyToNull(running ? entry.act().explanation() : entry.message()))
                 .set("call", StateFolder.JSON.valueToTree(entry.operation()));
     }
 
@@ -89,6 +90,10 @@ final class JournalCodec {
             return running ? "attempt" : "result";
         }
         return running ? "before" : "after";
+    }
+
+    private static @Nullable String emptyToNull(String text) {
+        return text.isEmpty() ? null : text;
     }
 
     private static ObjectNode newLine(Instant at, String event) {
@@ -167,7 +172,7 @@ final class JournalCodec {
                     toTimestamp(line.path("begun").asText(at), now, newest),
                     toTimestamp(at, now, newest),
                     result.filter(recorded -> recorded != Result.RUNNING).orElse(Result.UNKNOWN),
-                    result.isPresent() ? line.path("detail").asText() : "the agent stopped meanwhile"));
+                    result.isPresent() ? line.path("detail").asText("") : "the agent stopped meanwhile"));
         } catch (JacksonException | DateTimeException | IllegalArgumentException _) {
             return Optional.empty();
         }
