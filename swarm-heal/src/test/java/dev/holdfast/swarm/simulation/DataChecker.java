@@ -68,6 +68,9 @@ final class DataChecker {
     /** The IDs of the tasks that the old leader had assigned to a node, but not yet started, at a force. */
     private final Set<String> assignedBeforeForce = new HashSet<>();
 
+    /** The IDs of the tasks that the old leader had already given up at a force. */
+    private final Set<String> replacedBeforeForce = new HashSet<>();
+
     DataChecker(Simulation simulation) {
         this.simulation = simulation;
     }
@@ -111,6 +114,9 @@ final class DataChecker {
                 branch.store.findNodeOf(task).ifPresent(node -> markEndangered(branch, task, node.host()));
             } else if (task.node().isPresent()) {
                 assignedBeforeForce.add(task.id());
+            }
+            if (!branch.store.isDesired(task)) {
+                replacedBeforeForce.add(task.id());
             }
         }
     }
@@ -164,6 +170,7 @@ final class DataChecker {
     private void checkSingleWriter(
             RaftBranch branch, RaftStore.Task task, SimulatedHost host, boolean endangeredByAgent) {
         boolean hadTimeToDrain = secondsAbleToDrain.getOrDefault(branch, 0) >= SECONDS_TO_DRAIN;
+        boolean justForced = simulation.time.now() - branch.createdAt < SECONDS_TO_PIN * 1000L;
         for (RaftStore.Task old : host.docker.containers) {
             if (!old.equals(task)
                     && old.sharesSlotWith(task)
@@ -174,7 +181,8 @@ final class DataChecker {
                         Exemption.firstOf(
                                 Exemption.STARTED_BY_OTHER_BRANCH.when(isHiddenFromHealer(old, branch, host)),
                                 Exemption.SWARM_OVERLAPS.when(!endangeredByAgent),
-                                findExemption(branch, hadTimeToDrain))));
+                                findExemption(branch, hadTimeToDrain),
+                                Exemption.DATA_MOVING.when(justForced && replacedBeforeForce.contains(old.id())))));
             }
         }
     }

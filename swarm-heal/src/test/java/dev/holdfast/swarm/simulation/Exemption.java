@@ -35,7 +35,7 @@ enum Exemption {
     MEMBER_UNSEEN(9),
     /**
      * Swarm was moving a task with data when it lost its leader. Either the location of the newest data is unknown, or
-     * the next leader, forced or elected, completes the move before a pin can be set.
+     * the next leader, forced or elected, completes the move before a pin or a drain can be set.
      */
     DATA_MOVING(9),
 

@@ -91,12 +91,7 @@ public final class Outcomes {
                 .flatMap(overlay -> world.persistentState().loadBalancerGossip().hasRestarted(overlay, entry))
                 .filter(restarted -> leads || !restarted)
                 .map(Outcomes::successIf)
-                .orElse(hasAbsentMember(force, world) ? Result.INCOMPLETE : Result.UNKNOWN);
-    }
-
-    /** Returns whether Raft still counts a lost manager, which the force would have removed. */
-    private static boolean hasAbsentMember(Operation.Force force, World world) {
-        return nodes(force.lostNodes(), world).anyMatch(node -> node.manager().isPresent() && !node.isHealthy());
+                .orElse(Result.UNKNOWN);
     }
 
     private static Result ofRestart(Operation.RestartDocker restart, World world) {
