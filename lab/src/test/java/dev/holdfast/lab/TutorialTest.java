@@ -55,7 +55,7 @@ class TutorialTest {
                 Await.until(
                         "a message about the move",
                         SOON,
-                        () -> messages.stream().anyMatch(text -> text.contains("10.0.0.70 on cube02")));
+                        () -> messages.stream().anyMatch(text -> text.contains("10.0.0.70 is on cube02")));
             } else {
                 host(step.group("host")).host().link().plug();
                 Await.until(
