@@ -98,9 +98,9 @@ public final class ActivateNodeRule implements Rule {
 
     /** Returns whether tasks still run on a drained node, or its agent has yet to report whether they do. */
     static boolean mayRunOldTasks(SwarmNode node, Workload workload, World world) {
-        // An agent lists its tasks only after it has noticed that its old leader is gone.
+        // An agent lists its tasks only after it has noticed that its old leader is gone, and not while Docker hangs.
         boolean taskListPending = reportsFrom(node, world).stream()
-                .filter(report -> report.containers().runningServices().isEmpty() && report.seesLeader())
+                .filter(report -> report.containers().runningServices().isEmpty())
                 .anyMatch(report ->
                         !report.swarm().leaderId().equals(world.docker().lastLeaderId()));
         return taskListPending || !findRunningServices(node, workload, world).isEmpty();

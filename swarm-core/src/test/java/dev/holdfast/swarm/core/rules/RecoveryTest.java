@@ -20,6 +20,7 @@ import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
+import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
@@ -466,8 +467,11 @@ class RecoveryTest {
 
     /** Host 4 asks to be drained, so that it can restart Docker and rejoin the overlay networks' gossip. */
     private void workerRequestsDrain() {
+        AgentReport worker = WorldBuilder.report(4, SwarmState.WORKER);
+        var noTasks = new AgentReport.Containers(Optional.of(Set.of()), /* dataLocations= */ Optional.empty());
         host.builder
-                .receiveReports(WorldBuilder.report(4, SwarmState.WORKER))
+                .receiveReports(new AgentReport(
+                        worker.agent(), worker.master(), worker.swarm(), noTasks, worker.healing(), worker.serving()))
                 .apply(new Observation.PeerRequested("a4", new PeerRequest.Drain()));
     }
 
