@@ -289,7 +289,10 @@ final class EndStateChecker {
                             simulation.operationChecker.unavailableAfterRestart.contains(docker.host)));
         }
         if (!docker.standaloneAttached) {
-            addViolation(Violation.Kind.UNFINISHED_REPAIR, docker + " has a container that is off its network");
+            addViolation(
+                    Violation.Kind.UNFINISHED_REPAIR,
+                    docker + " has a container that is off its network",
+                    exemptionForGivingUp(docker.host, OperationChecker.Change.ATTACH));
         }
     }
 

@@ -73,7 +73,7 @@ public enum Action implements LabelledEnum {
     /** Gives the new node the labels of the old one. */
     LABEL(Operation.Label.class, Scope.DOCKER, new Limit(10, Duration.ofSeconds(2)), Step.CONTINUES),
     /** Connects a container to its overlay network again. */
-    ATTACH(Operation.Attach.class, Scope.DOCKER, Limit.perHour(6), Step.CONTINUES),
+    ATTACH(Operation.Attach.class, Scope.DOCKER, new Limit(10, Duration.ofSeconds(2)), Step.CONTINUES),
     /** Only notes that the node is back. */
     END_REJOIN(Operation.EndRejoin.class, Scope.DOCKER, Limit.perHour(6), Step.CONTINUES),
 

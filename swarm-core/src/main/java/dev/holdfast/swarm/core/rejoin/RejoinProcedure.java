@@ -47,8 +47,8 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
      * of the leave. The restriction expires, because that state may be gone or falsely reported.
      */
     private static final Duration NEWEST_STATE_ONLY_PERIOD = Duration.ofMinutes(10);
-    /** Attempts to copy the labels. With their backoff, the attempts outlast a leader election. */
-    private static final int MAX_LABEL_ATTEMPTS = 5;
+    /** Attempts to copy the labels, or to reconnect a container. With their backoff, they outlast a leader election. */
+    private static final int MAX_ATTEMPTS = 5;
 
     /** Returns the rejoin that has begun and not ended, if there is one. */
     public static Optional<RejoinProcedure> findInProgress(World world) {
@@ -121,11 +121,12 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
                 .orElse(formerId);
     }
 
-    /** Returns the next container to reconnect. Each gets one attempt, because the container may be gone by now. */
+    /** Returns the next container to reconnect. The attempts are limited, because the container may be gone by now. */
     private Optional<NetworkAttachment> findPendingAttachment() {
         return leave.setup().attachments().stream()
-                .filter(attachment -> completedAttempts(Action.ATTACH)
-                        .noneMatch(entry -> entry.operation().hasSameTarget(new Operation.Attach(attachment))))
+                .filter(attachment -> !isDone(completedAttempts(Action.ATTACH)
+                        .filter(entry -> entry.operation().hasSameTarget(new Operation.Attach(attachment)))
+                        .toList()))
                 .findFirst();
     }
 
@@ -140,8 +141,11 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
     }
 
     private boolean isLabelStepDone() {
-        return completedAttempts(Action.LABEL).anyMatch(ActionHistory.Entry::succeeded)
-                || completedAttempts(Action.LABEL).count() >= MAX_LABEL_ATTEMPTS;
+        return isDone(completedAttempts(Action.LABEL).toList());
+    }
+
+    private static boolean isDone(List<ActionHistory.Entry> attempts) {
+        return attempts.size() >= MAX_ATTEMPTS || attempts.stream().anyMatch(ActionHistory.Entry::succeeded);
     }
 
     private Stream<ActionHistory.Entry> completedAttempts(Action action) {

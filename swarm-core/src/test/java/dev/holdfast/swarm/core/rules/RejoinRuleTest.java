@@ -608,8 +608,12 @@ class RejoinRuleTest {
         execute(Decision.COPY_LABELS, Result.SUCCESS);
         builder.restartAgent();
 
-        // A failed attachment is not repeated.
+        // A failed attachment gets five attempts.
         execute(Decision.ATTACH_DELETED_CONTAINER, Result.FAILURE);
+        for (int backoffSeconds : List.of(2, 4, 8, 16)) {
+            builder.runSeconds(backoffSeconds);
+            execute(Decision.ATTACH_DELETED_CONTAINER, Result.FAILURE);
+        }
         builder.restartAgent();
         execute(Decision.ATTACH_PROXY_CONTAINER, Result.SUCCESS);
         builder.restartAgent();
