@@ -191,7 +191,7 @@ final class EndStateChecker {
                         Violation.Kind.MANAGER_OUT,
                         docker + " is no manager",
                         Exemption.SWITCHED_OFF.when(mustRejoin && isRejoinDisabled()),
-                        Exemption.JOIN_TOKEN_UNSEEN.when(mustRejoin && tokenVisibleSeconds[docker.host.id] == 0),
+                        Exemption.LEADER_UNSEEN.when(mustRejoin && tokenVisibleSeconds[docker.host.id] == 0),
                         Exemption.MEMBER_UNSEEN.when(
                                 joinedOverruledQuorum(docker, branch) && docker.host.isRefusing(Reason.NOT_READMITTED)),
                         Exemption.REPLICAS_WITH_DATA.when(mustRejoin && scenario.hasReplicasWithData()));

@@ -26,8 +26,8 @@ enum Exemption {
     OTHER_MANAGERS_PARTITIONED(18),
     /** The wall clock jumped, and after a reboot an agent has no other way to determine the age of its operations. */
     CLOCK_JUMPED(9),
-    /** A manager dropped out before its agent could ever save the join token, which no other agent may send. */
-    JOIN_TOKEN_UNSEEN(9),
+    /** A manager lost its leader before its agent could ever save the task list or the join token. */
+    LEADER_UNSEEN(9),
     /**
      * A manager joined where the agent could not see it: just before the leader was lost, so that the agent miscounts
      * the quorum, or on the overruled side, so that the healer does not readmit it.

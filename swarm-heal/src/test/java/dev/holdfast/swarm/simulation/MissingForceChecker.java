@@ -64,6 +64,7 @@ final class MissingForceChecker {
                 Exemption.DATA_MOVING.when(refusedForData && isDataMoving(host.docker)),
                 Exemption.MEMBER_UNSEEN.when(
                         hasUnnoticedMember(host.docker) && host.isRefusing(Reason.QUORUM_STILL_POSSIBLE)),
+                Exemption.LEADER_UNSEEN.when(host.docker.branch.lastQuorumAt == 0),
                 Exemption.NEWER_STATE_ELSEWHERE.when(knowsOfNewerState(host) && deferredToNewerState));
     }
 

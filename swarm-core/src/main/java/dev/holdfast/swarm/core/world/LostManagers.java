@@ -112,10 +112,10 @@ public record LostManagers(
                 superseded);
     }
 
-    /** Returns the time since the latest force on this node, whether the agent or an operator ran it. */
+    /** Returns the time since the latest force that is known to have happened on this node, whether the agent or an operator ran it. */
     private static Optional<Duration> timeSinceOwnForce(World world) {
         Stream<Duration> byAgent = world.history().executed(Action.FORCE).stream()
-                .filter(ActionHistory.Entry::mayHaveSucceeded)
+                .filter(ActionHistory.Entry::succeeded)
                 .map(entry -> world.now().since(entry.startedAt()));
         Stream<Duration> byOperator = world.persistentState().foreignForce().stream()
                 .filter(force -> isOwnHostName(force.host(), world))
