@@ -47,8 +47,15 @@ final class DataChecker {
 
     private final Simulation simulation;
 
-    /** The host on which each replica last started, on any branch. */
-    private final Map<Slot, SimulatedHost> lastHosts = new HashMap<>();
+    private record Start(RaftBranch branch, SimulatedHost host, long at) {
+        /** Returns whether the leader was lost too soon afterwards for an agent to list the task. */
+        boolean wasUnseen() {
+            return branch.leader == null && branch.lastQuorumAt - at < ForceChecker.TASK_MOVE_DETECTION_MILLIS;
+        }
+    }
+
+    /** The last start of each replica, on any branch. */
+    private final Map<Slot, Start> lastStarts = new HashMap<>();
 
     /** The host with the data of each replica that an agent's operation has endangered. */
     private final Map<BranchSlot, SimulatedHost> endangered = new HashMap<>();
@@ -144,24 +151,30 @@ final class DataChecker {
     void onTaskStarted(RaftBranch branch, RaftStore.Task task, SimulatedHost host) {
         Slot slot = new Slot(task);
         SimulatedHost dataHost = endangered.remove(new BranchSlot(branch, slot));
-        SimulatedHost previousHost = lastHosts.put(slot, host);
+        Start previous = lastStarts.put(slot, new Start(branch, host, simulation.time.now()));
         boolean endangeredByAgent = dataHost != null;
         checkSingleWriter(branch, task, host, endangeredByAgent);
 
         // A replica that has already run on this host has left data here, so returning to the host is harmless.
-        boolean findsItsData = dataHost == host || previousHost == host || originalHosts.get(slot) == host;
+        boolean findsItsData =
+                dataHost == host || (previous != null && previous.host() == host) || originalHosts.get(slot) == host;
         if (endangeredByAgent && !findsItsData) {
             originalHosts.putIfAbsent(slot, dataHost);
             boolean hadTimeToPin = secondsAbleToPin.getOrDefault(branch, 0) >= SECONDS_TO_PIN;
             // That move was judged by itself. Since then the service has data on two hosts, and no pin fits both.
             boolean otherReplicaMoved = originalHosts.keySet().stream()
                     .anyMatch(other -> other.service() == slot.service() && !other.equals(slot));
+            boolean undoesUnseenMove = previous != null
+                    && previous.wasUnseen()
+                    && Bits.contains(
+                            simulation.scenario.services().get(task.service()).hosts(), host.id);
             simulation.report(new Violation(
                     Violation.Kind.STARTED_WITHOUT_DATA,
                     "s%d starts on %s, and its data is on %s".formatted(task.service(), host, dataHost),
                     Exemption.firstOf(
                             findExemption(branch, hadTimeToPin),
                             Exemption.REPLICAS_WITH_DATA.when(otherReplicaMoved),
+                            Exemption.DATA_MOVING.when(undoesUnseenMove),
                             Exemption.DATA_MOVING.when(!hadTimeToPin && assignedBeforeForce.contains(task.id())))));
         }
     }

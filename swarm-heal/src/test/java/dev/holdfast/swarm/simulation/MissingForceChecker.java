@@ -61,7 +61,7 @@ final class MissingForceChecker {
                 Exemption.NO_WITNESS.when(host.lacksWitness()),
                 Exemption.AGENT_UNREACHABLE.when(managerLacksAgent),
                 Exemption.REPLICAS_WITH_DATA.when(refusedForData && scenario.hasReplicasWithData()),
-                Exemption.DATA_MOVING.when(refusedForData && isDataMoving(host.docker)),
+                Exemption.DATA_MOVING.when(refusedForData && (isDataMoving(host.docker) || hasMissedDataMove(host))),
                 Exemption.MEMBER_UNSEEN.when(
                         hasUnnoticedMember(host.docker) && host.isRefusing(Reason.QUORUM_STILL_POSSIBLE)),
                 Exemption.LEADER_UNSEEN.when(host.docker.branch.lastQuorumAt == 0),
@@ -86,6 +86,15 @@ final class MissingForceChecker {
                 .filter(task -> scenario.services().get(task.service()).hasData())
                 .anyMatch(task -> task.desired() && task.node().isPresent() && !task.hasRun());
         return gap <= ForceChecker.TASK_MOVE_DETECTION_MILLIS || oldTaskStillRuns || newTaskWaits;
+    }
+
+    /** Returns whether the agent was down from the last move of a task with data until the leader was lost. */
+    private boolean hasMissedDataMove(SimulatedHost host) {
+        long noticeableAt = simulation.scheduler.lastDataMoveAt + ForceChecker.TASK_MOVE_DETECTION_MILLIS;
+        return scenario.faults().stream()
+                .filter(fault -> fault.kind() == Fault.Kind.AGENT_DOWN && fault.host() == host.id)
+                .anyMatch(fault -> fault.startSecond() * 1000L <= noticeableAt
+                        && (fault.startSecond() + fault.durationSeconds()) * 1000L >= host.docker.branch.lastQuorumAt);
     }
 
     /** Returns whether the host is a MASTER, or reaches a MASTER that could delegate the heal to it. */
