@@ -158,6 +158,7 @@ public final class ActivateNodeRule implements Rule {
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
-        return Recovery.findOwnDrainTime(action.subject(), world).isPresent() ? Duration.ZERO : Timing.FOREIGN_DRAIN;
+        // Only the host that drained knows whether a restart is still pending, and it waits this long for one.
+        return Recovery.findOwnDrainTime(action.subject(), world).isPresent() ? Duration.ZERO : Timing.STEP;
     }
 }

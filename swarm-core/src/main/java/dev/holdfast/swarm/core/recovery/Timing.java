@@ -28,9 +28,6 @@ final class Timing {
     /** Time for a change to show in the leader's task list. */
     static final Duration TASK_LIST_LAG = Duration.ofSeconds(15);
 
-    /** Delay before this host ends another host's drain. Only that host knows whether a restart is still pending. */
-    static final Duration FOREIGN_DRAIN = Duration.ofMinutes(1);
-
     /** How long a pin is kept for a pending action that may need it. */
     static final Duration PENDING_ACTION = Duration.ofMinutes(10);
 

@@ -41,7 +41,7 @@ class PinsTest {
     /** The same delay for a pin that another agent has added. */
     private static final int FOREIGN_PIN_GRACE_SECONDS = 300;
     /** How long the agent waits before it ends a drain that it has no record of. */
-    private static final int FOREIGN_DRAIN_GRACE_SECONDS = 60;
+    private static final int FOREIGN_DRAIN_GRACE_SECONDS = 90;
 
     private static final int BEYOND_ALL_TIMEOUTS_SECONDS = 900;
 
