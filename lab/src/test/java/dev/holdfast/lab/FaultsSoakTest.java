@@ -48,15 +48,15 @@ class FaultsSoakTest {
         Collections.shuffle(faults, new Random(seed));
         Host a = lab.host("a");
         RouterPair routers = RouterPair.start(lab, a, first, surroundings(a, faults), second);
-        List<Fault> suffered = new ArrayList<>();
+        List<Fault> injected = new ArrayList<>();
         for (Fault fault : faults) {
-            suffered.add(fault);
+            injected.add(fault);
             try {
                 Instant restored = fault.inject(routers);
                 routers.assertStableSince(restored);
             } catch (LabException | AssertionError e) {
                 throw new AssertionError(
-                        "seed %d, after %s (-D%s=%d -D%s=1 repeats it)".formatted(seed, suffered, SEED, seed, ROUNDS),
+                        "seed %d, after %s (-D%s=%d -D%s=1 repeats it)".formatted(seed, injected, SEED, seed, ROUNDS),
                         e);
             }
         }

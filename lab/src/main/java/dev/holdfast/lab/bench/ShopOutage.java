@@ -23,12 +23,12 @@ record ShopOutage(ShopEvent event) implements Figure {
     /** The script runs only on a host that becomes MASTER. */
     private static final int ROUND_THAT_LOSES_THE_MASTER = 1;
 
-    private static final List<FailoverTool> RIVALS = List.of(FailoverTool.KEEPALIVED, FailoverTool.SCRIPT);
+    private static final List<FailoverTool> BASELINES = List.of(FailoverTool.KEEPALIVED, FailoverTool.SCRIPT);
     private static final String SILENT = "a store did not answer in the end";
 
     private record Line(String key, String label, String unit, Goal goal, Function<ShopResult, Reading> reading) {
-        Metric against(FailoverTool rival) {
-            boolean script = rival == FailoverTool.SCRIPT;
+        Metric against(FailoverTool baseline) {
+            boolean script = baseline == FailoverTool.SCRIPT;
             return new Metric(
                     key + (script ? "-script" : "-alone"),
                     label + (script ? " (keepalived with the script)" : " (keepalived alone)"),
@@ -85,19 +85,19 @@ record ShopOutage(ShopEvent event) implements Figure {
     @Override
     public List<Metric> metrics() {
         return LINES.stream()
-                .flatMap(line -> RIVALS.stream().map(line::against))
+                .flatMap(line -> BASELINES.stream().map(line::against))
                 .toList();
     }
 
     @Override
     public Map<String, Reading> measure(Contender contender, Plan plan) {
         List<ShopResult> results = contender == Contender.HOLDFAST
-                ? Collections.nCopies(RIVALS.size(), trial(FailoverTool.HOLDFAST))
-                : RIVALS.parallelStream().map(this::trial).toList();
+                ? Collections.nCopies(BASELINES.size(), trial(FailoverTool.HOLDFAST))
+                : BASELINES.parallelStream().map(this::trial).toList();
         Map<String, Reading> readings = new HashMap<>();
         for (Line line : LINES) {
-            for (int i = 0; i < RIVALS.size(); i++) {
-                readings.put(line.against(RIVALS.get(i)).key(), line.reading().apply(results.get(i)));
+            for (int i = 0; i < BASELINES.size(); i++) {
+                readings.put(line.against(BASELINES.get(i)).key(), line.reading().apply(results.get(i)));
             }
         }
         return readings;

@@ -26,9 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests how {@link DockerSwarmGateway} polls the Swarm state and sends a force
- * ({@code docker swarm init --force-new-cluster}), against a {@link StubDockerServer} and against broken
- * sockets.
+ * Tests how {@link DockerSwarmGateway} polls the Swarm state and sends a force, against a {@link StubDockerServer} and
+ * against broken sockets.
  */
 class DockerSwarmGatewayTest {
 

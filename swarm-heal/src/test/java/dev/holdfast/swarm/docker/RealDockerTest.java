@@ -37,8 +37,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the Docker gateways against real daemons in two network namespaces that are joined by a veth pair. A
- * force is {@code docker swarm init --force-new-cluster}. The tests require root and {@code dockerd}.
+ * Tests the Docker gateways against real daemons in two network namespaces that are joined by a veth pair. The tests
+ * require root and {@code dockerd}.
  */
 @Timeout(240)
 class RealDockerTest {

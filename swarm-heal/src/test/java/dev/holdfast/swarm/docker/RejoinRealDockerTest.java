@@ -64,9 +64,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests with two real Docker daemons that a manager rejoins the Swarm after it was excluded by a force
- * ({@code docker swarm init --force-new-cluster}). In each test, host 2 is disconnected while host 1 forces, and
- * the agent of host 2 must then leave and join again. The tests require root and {@code dockerd}.
+ * Tests with two real Docker daemons that a manager rejoins the Swarm after it was excluded by a force. In each test,
+ * host 2 is disconnected while host 1 forces, and the agent of host 2 must then leave and join again. The tests require
+ * root and {@code dockerd}.
  */
 @Timeout(600)
 class RejoinRealDockerTest {

@@ -23,9 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests, in the real {@link Reconciler}, explicit requests to heal ({@code holdfast heal now}) and the
- * bookkeeping of the epoch. To heal is to run {@code docker swarm init --force-new-cluster} (a "force"), and the
- * epoch counts the forces, starting at 0.
+ * Tests, in the real {@link Reconciler}, explicit requests to heal ({@code holdfast heal now}) and the bookkeeping of
+ * the epoch. The epoch counts the forces, starting at 0.
  *
  * <p>The agent runs on m1, one of two managers. {@code loseLeader()} fails the leader m2 and makes m1 the VRRP
  * MASTER. Under the default policy, GUARDED, a MASTER forces by itself after 30 s (the "hold"). Tests prevent

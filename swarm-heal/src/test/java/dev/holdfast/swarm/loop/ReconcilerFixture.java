@@ -59,10 +59,10 @@ import java.util.stream.Stream;
  * public fields, advance time with {@link #runSeconds}, and inspect what was recorded. Everything is
  * single-threaded: background tasks are queued, and run after each round.
  *
- * <p>Initially the Swarm has two managers and no services, and m2 is the leader. This host booted days ago, has
- * no peer agents, and is not the VRRP MASTER. Probes reach only this host and the witness (the outside host that
- * shows that this host is connected). So after {@link #loseLeader}, the agent waits for the default hold time of
- * 30 s and then runs {@code docker swarm init --force-new-cluster} (a "force").
+ * <p>Initially the Swarm has two managers and no services, and m2 is the leader. This host booted days ago, has no peer
+ * agents, and is not the VRRP MASTER. Probes reach only this host and the witness (the outside host that shows that
+ * this host is connected). So after {@link #loseLeader}, the agent waits for the default hold time of 30 s and then
+ * forces.
  */
 public final class ReconcilerFixture implements HealListener, Threads {
 

@@ -62,9 +62,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tests the path from a rule's plan to the Docker call, including crashes, slow disks and failing sensors. The
- * example action is the "force" ({@code docker swarm init --force-new-cluster}). The agent journals a force,
- * repeats its queries to decide once more (the "final check"), and only then calls Docker.
+ * Tests the path from a rule's plan to the Docker call, including crashes, slow disks and failing sensors. The example
+ * action is the "force". The agent journals a force, repeats its queries to decide once more (the "final check"), and
+ * only then calls Docker.
  *
  * <p>The agent runs on m1, one of two managers. {@code loseLeader()} fails the leader m2 and makes m1 the VRRP
  * MASTER, which forces after the hold time of 30 s. Time is simulated, so long runs are cheap; they show that

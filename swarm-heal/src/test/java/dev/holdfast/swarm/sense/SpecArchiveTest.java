@@ -24,10 +24,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests that {@link SpecArchive} finds the changes that Docker drops when the unreachable ("lost") manager m3
- * runs {@code docker swarm init --force-new-cluster} (a "force") and returns with its older state. Each
- * {@code scan} shows the archive the Swarm's objects at one point in time. Objects are given by name and
- * version.
+ * Tests that {@link SpecArchive} finds the changes that Docker drops when the unreachable ("lost") manager m3 forces
+ * and returns with its older state. Each {@code scan} shows the archive the Swarm's objects at one point in time.
+ * Objects are given by name and version.
  */
 class SpecArchiveTest {
     private static final Optional<Instant> FORCE_TIME = Optional.of(Instant.ofEpochSecond(9));

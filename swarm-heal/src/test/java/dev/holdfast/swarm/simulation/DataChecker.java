@@ -11,10 +11,9 @@ import java.util.Set;
  * two tasks write to the same volume. Agents prevent the first with pins (placement constraints), and the second
  * by draining nodes.
  *
- * <p>Swarm also moves tasks on its own, so an agent is responsible for a task only from an operation that
- * endangers the task until the task runs again. A force ({@code docker swarm init --force-new-cluster})
- * endangers all tasks; other operations endanger the tasks that they stop. The "healer" of a {@link RaftBranch}
- * is the host whose force created that branch.
+ * <p>Swarm also moves tasks on its own, so an agent is responsible for a task only from an operation that endangers the
+ * task until the task runs again. A force endangers all tasks; other operations endanger the tasks that they stop. The
+ * "healer" of a {@link RaftBranch} is the host whose force created that branch.
  *
  * <p>For a replica with data, the callbacks arrive in this order:
  *

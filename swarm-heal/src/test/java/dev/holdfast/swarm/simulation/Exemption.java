@@ -7,9 +7,8 @@ import java.util.Optional;
  * exemptions from hiding bugs, the test fails if an exemption occurs in more than its allowed share of
  * random scenarios.
  *
- * <p>A force is {@code docker swarm init --force-new-cluster}. The witness is a device, usually the gateway,
- * that a host must reach before it may force. A pin is a placement constraint that keeps a service with its
- * data.
+ * <p>The witness is a device, usually the gateway, that a host must reach before it may force. A pin is a placement
+ * constraint that keeps a service with its data.
  */
 enum Exemption {
     // The agents lacked information.

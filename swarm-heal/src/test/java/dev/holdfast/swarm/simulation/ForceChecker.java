@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Checks each force ({@code docker swarm init --force-new-cluster}) against the true state of the simulation. A force
- * forks a new {@link RaftBranch} (Raft group), and is wrongful in three cases:
+ * Checks each force against the true state of the simulation. A force forks a new {@link RaftBranch} (Raft group), and
+ * is wrongful in three cases:
  *
  * <ol>
  *   <li>A force has already been issued for the same loss of the quorum.

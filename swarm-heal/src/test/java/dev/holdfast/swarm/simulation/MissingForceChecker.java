@@ -6,9 +6,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Finds the hosts of a settled {@link Simulation} that needed a force ({@code docker swarm init --force-new-cluster})
- * but did not get one. A manager needs a force if no quorum can form anywhere, its agent is able to act, and it is
- * the VRRP MASTER or reaches one.
+ * Finds the hosts of a settled {@link Simulation} that needed a force but did not get one. A manager needs a force if
+ * no quorum can form anywhere, its agent is able to act, and it is the VRRP MASTER or reaches one.
  *
  * <p>Agents rightly refuse a force that could split the cluster or lose data. The violation then carries an
  * {@link Exemption}, but only if the true state of the simulation confirms the risk. A daemon's replica is its local

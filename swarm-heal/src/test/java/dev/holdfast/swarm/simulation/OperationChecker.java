@@ -25,10 +25,9 @@ import java.util.Set;
  *   <li>The agent journals the result, which closes the entry if step 2 has not consumed it.
  * </ol>
  *
- * <p>Two repairs consist of several operations. A force ({@code docker swarm init --force-new-cluster}) is followed by
- * pins (placement constraints that keep services with their data), drains and a Docker restart. A rejoin leaves the
- * Swarm, joins it again, and restores the node's labels and network attachments. The subject of an operation is the
- * service, node, container or link that it changes.
+ * <p>Two repairs consist of several operations. A force is followed by pins (placement constraints that keep services
+ * with their data), drains and a Docker restart. A rejoin leaves the Swarm, joins it again, and restores the node's
+ * labels and network attachments. The subject of an operation is the service, node, container or link that it changes.
  */
 final class OperationChecker {
 

@@ -9,10 +9,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Raft group of the simulated Swarm, with its committed state and its leader. Each force
- * ({@code docker swarm init --force-new-cluster}) forks a new branch from the forced manager's state. Several
- * branches can be alive during a partition, but the changes of only one survive. {@link SimulatedRaft} updates the
- * fields; times are simulated milliseconds.
+ * A Raft group of the simulated Swarm, with its committed state and its leader. Each force forks a new branch from the
+ * forced manager's state. Several branches can be alive during a partition, but the changes of only one survive.
+ * {@link SimulatedRaft} updates the fields; times are simulated milliseconds.
  */
 final class RaftBranch {
     private final Optional<RaftBranch> parent;

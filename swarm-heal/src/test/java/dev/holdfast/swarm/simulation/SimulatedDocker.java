@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The true state of one host's Docker daemon in the simulation. Agents see this state only through
  * {@link SimulatedDockerApi}, whereas the invariant checkers read it directly. As in real Docker, a restart or a force
- * ({@code docker swarm init --force-new-cluster}) continues even if its caller dies. Times are simulated
- * milliseconds.
+ * continues even if its caller dies. Times are simulated milliseconds.
  *
  * <p>The state has three largely independent parts:
  *

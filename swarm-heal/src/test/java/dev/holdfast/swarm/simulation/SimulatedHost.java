@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * milliseconds unless a name states otherwise.
  *
  * <p>The {@link #files} survive every fault. A crash or a power loss kills the agent's {@link #process}, and the next
- * start creates a new one. A pause freezes all processes and keeps their state. To force is to run
- * {@code docker swarm init --force-new-cluster}, and to pin a service is to constrain it to the host with its data.
+ * start creates a new one. A pause freezes all processes and keeps their state. To pin a service is to constrain it to
+ * the host with its data.
  */
 final class SimulatedHost {
     private static final long HOUR = 3_600_000;

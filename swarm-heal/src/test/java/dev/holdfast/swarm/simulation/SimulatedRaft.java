@@ -12,9 +12,9 @@ import java.util.Set;
  * changes. The timings follow real Docker. This class holds the logic; the state is in the fields of each
  * {@link RaftBranch} (a Raft group) and each {@link SimulatedDocker} (a daemon).
  *
- * <p>A force ({@code docker swarm init --force-new-cluster}) forks a new {@link RaftBranch}. A manager of an older
- * branch that reaches the new leader is evicted from Raft, and later promoted to a manager of the new branch. Times
- * are in milliseconds. An {@code int} whose name ends in "Set" is a {@link Bits} set of hosts, so {@code &} intersects.
+ * <p>A force forks a new {@link RaftBranch}. A manager of an older branch that reaches the new leader is evicted from
+ * Raft, and later promoted to a manager of the new branch. Times are in milliseconds. An {@code int} whose name ends in
+ * "Set" is a {@link Bits} set of hosts, so {@code &} intersects.
  *
  * <p>A member is a node that counts towards the size of a branch's quorum, and a voter is a member that is running. A
  * replica is a manager's copy of the Raft state; a daemon without one acts as a worker. A node has a session while it

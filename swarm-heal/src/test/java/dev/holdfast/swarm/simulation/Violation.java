@@ -12,7 +12,7 @@ import java.util.Optional;
  */
 record Violation(Kind kind, String text, Optional<Exemption> exemption) {
 
-    /** The outcomes that the agents must prevent. A force is {@code docker swarm init --force-new-cluster}. */
+    /** The outcomes that the agents must prevent. */
     enum Kind {
         /** An agent forced although a quorum existed or could have formed. */
         FORCE_DESPITE_QUORUM,

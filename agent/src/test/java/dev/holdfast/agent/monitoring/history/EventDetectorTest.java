@@ -38,8 +38,7 @@ import org.junit.jupiter.api.Test;
  * Tests which history events host "a" records in a cluster with the peers "b" and "c".
  *
  * <p>{@code run(seconds, conditions)} takes a snapshot every five seconds of virtual time, with exactly those
- * {@link Condition}s; without any, the cluster is healthy. The durations are chosen against these debounce
- * times:
+ * {@link Condition}s; without any, the cluster is healthy. The durations are chosen against these debounce times:
  * <ul>
  * <li>5 s (a second snapshot) for a host that has just been lost, a lost quorum, and most errors;
  * <li>20 s for the end of an error, and for a lost quorum while a peer has not reported since the start;
@@ -47,8 +46,6 @@ import org.junit.jupiter.api.Test;
  * reconnect;
  * <li>90 s after a restart, before an earlier problem can end.
  * </ul>
- *
- * <p>A <em>force</em> is {@code docker swarm init --force-new-cluster}.
  */
 class EventDetectorTest {
     private static final int SNAPSHOT_INTERVAL_SECONDS = 5;

@@ -31,9 +31,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests which actions are refused, and which need pins (temporary placement constraints), to keep a service with
- * its data. In the {@link DataFixture}, the agent runs on host1 (node m1), and the service db has its volume on host3
- * (node m3). A force is {@code docker swarm init --force-new-cluster}.
+ * Tests which actions are refused, and which need pins (temporary placement constraints), to keep a service with its
+ * data. In the {@link DataFixture}, the agent runs on host1 (node m1), and the service db has its volume on host3 (node
+ * m3).
  *
  * <p>A chain of calls is a sequence of events among three managers. Each {@code poll()} shows the agent the Swarm as
  * it is at that point. {@code loseLeader()} loses both other nodes. In the tables, the constraint {@code

@@ -27,9 +27,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the life cycle of a pin, the temporary placement constraint that keeps a service on the host with its
- * data after a force ({@code docker swarm init --force-new-cluster}), and the related findings. In the
- * {@link DataFixture}, the agent runs on host1 (node m1), and the service db has its volume on host3 (node m3).
+ * Tests the life cycle of a pin, the temporary placement constraint that keeps a service on the host with its data
+ * after a force, and the related findings. In the {@link DataFixture}, the agent runs on host1 (node m1), and the
+ * service db has its volume on host3 (node m3).
  *
  * <p>A chain of calls is a sequence of events among three managers. Each {@code poll()} shows the agent the Swarm as
  * it is at that point. {@code loseLeader()} loses both other nodes. Each test starts after a first poll. An empty plan

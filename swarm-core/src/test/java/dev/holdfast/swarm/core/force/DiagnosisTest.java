@@ -22,9 +22,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests which problem {@link Diagnosis} recognizes from Docker's state and error message, and which repair
- * commands it recommends. Unless a test states otherwise, this node is m1 of three managers, at 10.0.0.1, and Docker's
- * data is in /data. A force is {@code docker swarm init --force-new-cluster}.
+ * Tests which problem {@link Diagnosis} recognizes from Docker's state and error message, and which repair commands it
+ * recommends. Unless a test states otherwise, this node is m1 of three managers, at 10.0.0.1, and Docker's data is in
+ * /data.
  */
 class DiagnosisTest {
 

@@ -70,9 +70,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Test fixture for the decision to force ({@code docker swarm init --force-new-cluster}): a fake Swarm with one
- * agent on each host, on a fake clock. A test changes the fields of a {@link Host}, lets time pass, and asserts on
- * the plans. The agents run the real rules and exchange their real reports, and a force takes effect at once.
+ * Test fixture for the decision to force: a fake Swarm with one agent on each host, on a fake clock. A test changes the
+ * fields of a {@link Host}, lets time pass, and asserts on the plans. The agents run the real rules and exchange their
+ * real reports, and a force takes effect at once.
  *
  * <p>Host number N has the node id mN, the address 10.0.0.N and the agent name aN. Host 1 starts as VRRP MASTER.
  *

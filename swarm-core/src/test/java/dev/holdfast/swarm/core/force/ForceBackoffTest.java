@@ -11,8 +11,8 @@ import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;
 
 /**
- * Tests what follows a force ({@code docker swarm init --force-new-cluster}) that did not help: a backoff after each
- * failure, and a cooldown of ten minutes after three consecutive forces.
+ * Tests what follows a force that did not help: a backoff after each failure, and a cooldown of ten minutes after three
+ * consecutive forces.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a

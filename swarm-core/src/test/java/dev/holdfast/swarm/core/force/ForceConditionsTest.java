@@ -26,9 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the preconditions of a force ({@code docker swarm init --force-new-cluster}) that concern the host itself:
- * Docker's state and settings, its address, its data, and its witnesses (outside hosts whose replies show that it is
- * not isolated).
+ * Tests the preconditions of a force that concern the host itself: Docker's state and settings, its address, its data,
+ * and its witnesses (outside hosts whose replies show that it is not isolated).
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a

@@ -22,10 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the long delays before a force ({@code docker swarm init --force-new-cluster}). The {@code BOOT_GRACE} (5 min)
- * lets the other managers boot after a power cut; Docker reports the local state PENDING from its start until it finds
- * a leader. The {@code PATIENCE} (10 min) applies while all services still run, because a force would interrupt them.
- * No service is deployed unless a test deploys one, so the patience does not apply by default.
+ * Tests the long delays before a force. The {@code BOOT_GRACE} (5 min) lets the other managers boot after a power cut;
+ * Docker reports the local state PENDING from its start until it finds a leader. The {@code PATIENCE} (10 min) applies
+ * while all services still run, because a force would interrupt them. No service is deployed unless a test deploys one,
+ * so the patience does not apply by default.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a

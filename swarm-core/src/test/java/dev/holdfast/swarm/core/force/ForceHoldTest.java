@@ -20,8 +20,7 @@ import java.util.Optional;
 
 /**
  * Tests when the hold starts and restarts. The hold is the time for which the quorum must be lost without interruption
- * before a force ({@code docker swarm init --force-new-cluster}). After a loss, a real Docker daemon passes through
- * the states HAS_LEADER, ELECTING and NO_LEADER.
+ * before a force. After a loss, a real Docker daemon passes through the states HAS_LEADER, ELECTING and NO_LEADER.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a

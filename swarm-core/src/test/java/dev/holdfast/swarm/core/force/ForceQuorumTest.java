@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Tests that a force ({@code docker swarm init --force-new-cluster}) is refused while a quorum of managers is or may
- * be alive. The agent probes the Raft port of each manager that the last leader or the local Docker daemon lists. A
- * manager is "hidden" if the network, and not a failure, may be the reason for a failed probe.
+ * Tests that a force is refused while a quorum of managers is or may be alive. The agent probes the Raft port of each
+ * manager that the last leader or the local Docker daemon lists. A manager is "hidden" if the network, and not a
+ * failure, may be the reason for a failed probe.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a

@@ -27,8 +27,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the operator's command {@code holdfast heal now}, which requests a force ({@code docker swarm init
- * --force-new-cluster}). The request skips delays and precautions, but not the conditions that prevent certain damage.
+ * Tests the operator's command {@code holdfast heal now}, which requests a force. The request skips delays and
+ * precautions, but not the conditions that prevent certain damage.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a

@@ -32,9 +32,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that exactly one host runs a force ({@code docker swarm init --force-new-cluster}). The VRRP MASTER does so
- * itself, or delegates the force if it is unable to (OTHER_HOST_HEALS) or another survivor has a newer Raft state
- * (BETTER_CANDIDATE). Most tests lose three of five managers, so that hosts 1 and 2 survive.
+ * Tests that exactly one host runs a force. The VRRP MASTER does so itself, or delegates the force if it is unable to
+ * (OTHER_HOST_HEALS) or another survivor has a newer Raft state (BETTER_CANDIDATE). Most tests lose three of five
+ * managers, so that hosts 1 and 2 survive.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a

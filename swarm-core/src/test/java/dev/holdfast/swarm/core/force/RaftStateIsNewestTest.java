@@ -22,9 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that a force ({@code docker swarm init --force-new-cluster}) does not discard a newer Raft state on another
- * host. While the agent of that host reports, host 1 defers to it (BETTER_CANDIDATE). If a host with the result of a
- * force is lost, host 1 waits for it (NEWER_STATE_UNREACHABLE) until the {@code PATIENCE} (10 min) ends.
+ * Tests that a force does not discard a newer Raft state on another host. While the agent of that host reports, host 1
+ * defers to it (BETTER_CANDIDATE). If a host with the result of a force is lost, host 1 waits for it
+ * (NEWER_STATE_UNREACHABLE) until the {@code PATIENCE} (10 min) ends.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a

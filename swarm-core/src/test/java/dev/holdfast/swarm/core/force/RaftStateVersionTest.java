@@ -19,10 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests how an agent tracks the {@link StateVersion} of its node's Raft state. The version consists of a Raft index
- * and an epoch, which counts the forces ({@code docker swarm init --force-new-cluster}) and starts at 0. A manual
- * force, simulated by {@code becomeOnlyManager}, is always reported. It raises the epoch only if the agent could have
- * made the same force; otherwise the real Swarm may live on elsewhere and must not be outranked.
+ * Tests how an agent tracks the {@link StateVersion} of its node's Raft state. The version consists of a Raft index and
+ * an epoch, which counts the forces and starts at 0. A manual force, simulated by {@code becomeOnlyManager}, is always
+ * reported. It raises the epoch only if the agent could have made the same force; otherwise the real Swarm may live on
+ * elsewhere and must not be outranked.
  *
  * <p>The agent reads two indexes. {@code indexInApi} is what Docker reports while it has a leader, and becomes the
  * index of the version. {@code indexOnDisk} is the end of the Raft log, unknown unless a test sets it. A log that ends

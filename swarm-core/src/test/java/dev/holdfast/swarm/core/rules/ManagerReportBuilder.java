@@ -10,8 +10,7 @@ import java.util.Optional;
 
 /**
  * Builds the {@link AgentReport} that another manager's agent sends, for tests. Host number N has the agent name aN,
- * the node id mN and the address 10.0.0.N. By default its manager has no leader, and nobody has ever run
- * {@code docker swarm init --force-new-cluster} (a force).
+ * the node id mN and the address 10.0.0.N. By default its manager has no leader, and nobody has ever forced.
  */
 final class ManagerReportBuilder {
     private static final long RAFT_INDEX = 10;

@@ -47,9 +47,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Test fixture for the rules that clean up after a force ({@code docker swarm init --force-new-cluster}). It
- * fakes the Docker daemon of m1, the leader of three managers, which runs task t1 of the service "web" (with an
- * ingress port) and the standalone container "proxy". Host number N has the node id mN and the agent aN.
+ * Test fixture for the rules that clean up after a force. It fakes the Docker daemon of m1, the leader of three
+ * managers, which runs task t1 of the service "web" (with an ingress port) and the standalone container "proxy". Host
+ * number N has the node id mN and the agent aN.
  *
  * <p>A typical test calls {@link #force()}, changes fields to alter what Docker reports, lets
  * {@link #runSeconds} execute the actions that the real rules plan, and checks the {@link #actionLog}.

@@ -41,8 +41,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests the {@link Recovery} that follows a force ({@code docker swarm init --force-new-cluster}): drain the
- * nodes, write a Raft snapshot, restart Docker ({@code restart-docker}) and activate the node again.
+ * Tests the {@link Recovery} that follows a force: drain the nodes, write a Raft snapshot, restart Docker
+ * ({@code restart-docker}) and activate the node again.
  *
  * <p>In the {@link RecoveryFixture}, host 1 runs the service "web" and the standalone container "proxy", and
  * forces after losing hosts 2 and 3. It executes one step per second. Durations without a name are simply long

@@ -51,8 +51,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * reports how that leader lists m1 (its <em>status</em>). By default a2 agrees to readmit m1, and neither side
  * has any services.
  *
- * <p>A force is {@code docker swarm init --force-new-cluster}, an epoch counts the forces, and a fork is a Raft
- * state that lives on beside the forced one.
+ * <p>An epoch counts the forces, and a fork is a Raft state that lives on beside the forced one.
  */
 class RejoinRuleTest {
     /** The plans that these tests expect, each with the labels of its kind, optional target and reason. */

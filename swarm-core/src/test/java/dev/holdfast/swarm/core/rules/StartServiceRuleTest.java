@@ -17,9 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that the agent restarts a service that its force ({@code docker swarm init --force-new-cluster}) has
- * stopped. The task of the service "web" exits with 0, as databases do, so Swarm regards it as complete and does
- * not replace it under the restart policy {@code on-failure}.
+ * Tests that the agent restarts a service that its force has stopped. The task of the service "web" exits with 0, as
+ * databases do, so Swarm regards it as complete and does not replace it under the restart policy {@code on-failure}.
  *
  * <p>In the fixture, "web" has one replica, task t1 on this host. After {@code force()}, the agent first runs
  * its recovery (drain, snapshot, restart of Docker, activate), at one action per second.

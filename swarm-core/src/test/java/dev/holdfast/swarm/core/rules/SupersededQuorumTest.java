@@ -25,10 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the warning after a working quorum was <em>superseded</em>: managers m1 (this host) and m2 lose contact
- * with m3 and keep their leader. If m3 meanwhile runs {@code docker swarm init --force-new-cluster} (a force)
- * and then returns, Docker silently replaces their Raft state with that of m3, which drops their changes. An
- * agent's epoch counts the forces in the history of its Raft state.
+ * Tests the warning after a working quorum was <em>superseded</em>: managers m1 (this host) and m2 lose contact with m3
+ * and keep their leader. If m3 meanwhile forces and then returns, Docker silently replaces their Raft state with that
+ * of m3, which drops their changes. An agent's epoch counts the forces in the history of its Raft state.
  *
  * <p>Each test starts at the moment when m3 is lost, after the agent has run for a minute in a healthy cluster.
  */
