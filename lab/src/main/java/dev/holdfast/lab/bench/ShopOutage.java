@@ -97,7 +97,8 @@ record ShopOutage(ShopEvent event) implements Figure {
         Map<String, Reading> readings = new HashMap<>();
         for (Line line : LINES) {
             for (int i = 0; i < BASELINES.size(); i++) {
-                readings.put(line.against(BASELINES.get(i)).key(), line.reading().apply(results.get(i)));
+                readings.put(
+                        line.against(BASELINES.get(i)).key(), line.reading().apply(results.get(i)));
             }
         }
         return readings;
