@@ -62,15 +62,22 @@ record ClusterView(ClusterReport report) {
      * Swarm has a leader and a working network again.
      */
     boolean isRepaired(AlertHistory history) {
-        return history.recentlyForced()
-                && !lostHosts().isEmpty()
-                && Stream.of(
-                                FindingCode.SWARM_NO_LEADER,
-                                FindingCode.REPAIR_RUNNING,
-                                FindingCode.TWO_LEADERS,
-                                FindingCode.DOCKER_DOWN,
-                                FindingCode.NETWORK_BROKEN)
-                        .noneMatch(this::hasFinding);
+        return history.recentlyForced() && !lostHosts().isEmpty() && hasWorkingSwarm();
+    }
+
+    /** Returns whether the Swarm works with all hosts. A force that is reported only now is then long over. */
+    boolean isFullyRecovered() {
+        return lostHosts().isEmpty() && hasWorkingSwarm();
+    }
+
+    private boolean hasWorkingSwarm() {
+        return Stream.of(
+                        FindingCode.SWARM_NO_LEADER,
+                        FindingCode.REPAIR_RUNNING,
+                        FindingCode.TWO_LEADERS,
+                        FindingCode.DOCKER_DOWN,
+                        FindingCode.NETWORK_BROKEN)
+                .noneMatch(this::hasFinding);
     }
 
     boolean hasFinding(FindingCode code) {

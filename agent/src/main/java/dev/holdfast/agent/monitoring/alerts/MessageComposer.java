@@ -61,7 +61,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         Event notice = findForce().orElse(history.notices().getLast());
 
         String title = findForce().isPresent()
-                ? notice.host() + " is repairing the Swarm"
+                ? notice.host() + (cluster.isFullyRecovered() ? " has repaired the Swarm" : " is repairing the Swarm")
                 : notice.description().title();
         if (lines.size() == 1 && title.equals(notice.description().title())) {
             notice.description().body().ifPresent(body -> lines.set(0, body));
@@ -151,7 +151,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
             // The repair is over, so do not promise that the services that are still missing will be back soon.
             return Optional.empty();
         }
-        if (findForce().isPresent()) {
+        if (findForce().isPresent() && !cluster.isFullyRecovered()) {
             return Optional.of(
                     "Services stop meanwhile, and come back by themselves. Those with data on a lost host wait for it.");
         }

@@ -223,6 +223,17 @@ class AlertPolicyTest {
     }
 
     @Test
+    void reportsFinishedRepairInPastTense() {
+        Fault noReceiver = cutOffFromReceiver("a", "b", "c");
+        cluster.run(40, poweredOff("a", "b"), NO_LEADER, noReceiver);
+        cluster.history("c").recordForce();
+        cluster.run(60, poweredOff("a", "b"), noReceiver);
+        cluster.run(300, noReceiver);
+
+        assertThat(cluster.recover()).map(AlertMessage::title).containsExactly("c has repaired the Swarm");
+    }
+
+    @Test
     void doesNotAlternateBetweenHostsWithDifferentViews() {
         // Only b considers a down. Host a must not answer with "all is well", which b would contradict again.
         cluster.run(900, cannotReach("b", "a"));
