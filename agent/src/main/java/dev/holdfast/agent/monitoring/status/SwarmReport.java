@@ -60,14 +60,14 @@ public record SwarmReport(
      */
     public record LastPoll(
             Optional<SwarmState> state,
-            String detail,
+            Optional<String> detail,
             Optional<ConnectionFault> fault,
             Optional<Instant> since,
             Optional<Instant> observedAt) {
         static LastPoll of(DockerState docker) {
             return new LastPoll(
                     docker.state(),
-                    docker.snapshot().map(SwarmSnapshot::detail).orElse(""),
+                    docker.snapshot().map(SwarmSnapshot::detail),
                     docker.snapshot().flatMap(SwarmSnapshot::connectionFault),
                     docker.lastPoll().map(poll -> poll.unchangedSince().wall()),
                     docker.lastPoll().map(poll -> poll.receivedAt().wall()));

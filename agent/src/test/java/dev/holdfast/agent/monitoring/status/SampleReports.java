@@ -167,7 +167,7 @@ final class SampleReports {
     private static SwarmReport swarm() {
         var poll = new SwarmReport.LastPoll(
                 Optional.of(SwarmState.NO_LEADER),
-                "no leader",
+                Optional.of("no leader"),
                 Optional.of(ConnectionFault.NOT_RUNNING),
                 Optional.of(TIME.minusSeconds(30)),
                 Optional.of(TIME));
