@@ -55,7 +55,7 @@ public final class Advice {
             case SWARM_NO_LEADER -> "Start the managers that are down, or repair the network between them.";
             case TWO_LEADERS ->
                 "Change nothing in the Swarm. If it stays split, make the smaller half leave and join the other.";
-            case NO_MANAGER_MAY_FAIL -> "Bring the missing managers back, or add one with docker node promote.";
+            case NO_MANAGER_MAY_FAIL -> "Add a manager with docker node promote, or bring back one that is missing.";
             case CHANGES_MAY_BE_DROPPED -> "Repair the network before you change anything in the Swarm.";
             case CHANGES_DROPPED -> "Deploy those changes again, then dismiss this notice.";
             case QUORUM_OVERRULED, FORCED_BY_OTHERS -> "Check that your latest changes to the Swarm are still there.";

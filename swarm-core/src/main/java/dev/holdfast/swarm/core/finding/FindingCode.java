@@ -169,7 +169,7 @@ public enum FindingCode implements LabelledEnum {
     DOCKER_SOCKET_MISSING(Severity.WARNING, Scope.DOCTOR),
     /** Docker's socket may not be used, or nobody listens there. */
     DOCKER_SOCKET_REFUSED(Severity.ERROR, Scope.DOCTOR),
-    /** With Docker's default snapshot interval, a force waits for an election. */
+    /** With Docker's default snapshot interval, a force may wait for an election. */
     SNAPSHOT_INTERVAL_LONG(Severity.NOTE, Scope.DOCTOR),
     /** A capability is missing without which the agent can't run. */
     CAPABILITY_MISSING(Severity.ERROR, Scope.DOCTOR),
