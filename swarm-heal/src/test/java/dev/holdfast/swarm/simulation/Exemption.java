@@ -18,74 +18,74 @@ enum Exemption {
      * Without a partition, a quorum or another force was invisible to the forcing host, or arose after its last
      * poll.
      */
-    HIDDEN_QUORUM(104),
+    HIDDEN_QUORUM(95),
     /** A fault took out another manager between the agent's last poll and its operation. */
-    VOTE_LOST_UNSEEN(9),
+    VOTE_LOST_UNSEEN(1),
     /** Enough managers stayed up during a Docker restart, but they could not reach each other. */
-    OTHER_MANAGERS_PARTITIONED(18),
+    OTHER_MANAGERS_PARTITIONED(1),
     /** The wall clock jumped, and after a reboot an agent has no other way to determine the age of its operations. */
-    CLOCK_JUMPED(9),
+    CLOCK_JUMPED(1),
     /** A manager lost its leader before its agent could ever save the task list or the join token. */
-    LEADER_UNSEEN(9),
+    LEADER_UNSEEN(2),
     /**
      * A manager joined where the agent could not see it: just before the leader was lost, so that the agent miscounts
      * the quorum, or on the overruled side, so that the healer does not readmit it.
      */
-    MEMBER_UNSEEN(9),
+    MEMBER_UNSEEN(1),
     /**
      * Swarm was moving a task with data when it lost its leader. Either the location of the newest data is unknown, or
      * the next leader, forced or elected, completes the move before a pin or a drain can be set.
      */
-    DATA_MOVING(9),
+    DATA_MOVING(2),
 
     /** No witness on the Swarm's network is reachable, so the host itself may be isolated. */
-    NO_WITNESS(87),
+    NO_WITNESS(70),
     /** A manager is reachable but its agent is not, so that agent may be healing at the same time. */
     AGENT_UNREACHABLE(98),
     /** No agent with a writable disk had time to record the change before it was dropped. */
     CHANGE_UNSEEN(9),
     /** The agent or Docker was unavailable after a restart, so it is unknown who started or stopped a container. */
-    CONTAINER_UNSEEN(28),
+    CONTAINER_UNSEEN(12),
     /** The leader of another Raft branch stopped an {@code on-failure} task, which now appears to have completed. */
-    STOPPED_BY_OTHER_BRANCH(23),
+    STOPPED_BY_OTHER_BRANCH(12),
     /** The leader of another Raft branch started a task on a node that had no agent or was alive during the force. */
-    STARTED_BY_OTHER_BRANCH(23),
+    STARTED_BY_OTHER_BRANCH(8),
 
     // The agents were unable to act.
     /** The forced host was off, paused or without a working agent when it had to act, or to see its force work. */
-    HEALER_UNAVAILABLE(18),
+    HEALER_UNAVAILABLE(8),
     /** Docker was rejecting the agent's requests when Swarm started the task. */
-    CALLS_REFUSED(32),
+    CALLS_REFUSED(20),
     /** Docker responded so slowly that Swarm started the task before it was pinned. */
-    PINS_TOO_SLOW(9),
+    PINS_TOO_SLOW(1),
     /** Swarm started a task while its predecessor was still running, without any agent being involved. */
-    SWARM_OVERLAPS(157),
+    SWARM_OVERLAPS(145),
     /** The repair needs the peer channel or a rejoin, and the configuration disables that feature. */
     SWITCHED_OFF(410),
     /** An operator issued the force, and is therefore responsible for the recovery. */
-    FORCED_BY_OPERATOR(115),
+    FORCED_BY_OPERATOR(105),
 
     // The agents reported the problem and left it to the operator.
     /** Docker rejected every attempt at the required operation. */
-    GAVE_UP(39),
+    GAVE_UP(35),
     /** An agent's status lists the dropped change. */
     CHANGE_REPORTED(690),
     /** A service has replicas with separate data on several hosts, which no pin can protect. */
-    REPLICAS_WITH_DATA(59),
+    REPLICAS_WITH_DATA(50),
     /**
      * Another manager has a newer Raft state, and only needs Docker to be started or its agent to be allowed to act.
      */
-    NEWER_STATE_ELSEWHERE(18),
+    NEWER_STATE_ELSEWHERE(10),
     /** Two Swarms have leaders, and abandoning either would lose changes or a working quorum. */
     FORK_KEPT(9),
     /** Another manager returned before Docker was restarted, so the restart would now cost the quorum. */
-    RESTART_COSTS_QUORUM(49),
+    RESTART_COSTS_QUORUM(40),
     /** A rejoined node had no leader for minutes, so the status asks the operator to copy its old entry's labels. */
-    LABELS_LEFT_TO_OPERATOR(9);
+    LABELS_LEFT_TO_OPERATOR(1);
 
     /**
-     * In how many of 10,000 random scenarios this exemption may occur: its rate in 4,496 of them, plus about three
-     * standard deviations.
+     * In how many of 10,000 random scenarios this exemption may occur: its rate in 20,000 of them, plus about three
+     * standard deviations of a run of 2,000.
      */
     final int maxPerTenThousand;
 
