@@ -50,7 +50,7 @@ class LyingAgentTest {
                         "--detach",
                         "--no-resolve-image",
                         "--name",
-                        "web",
+                        "on-worker",
                         "--constraint",
                         "node.role==worker",
                         Dockerd.IMAGE,
@@ -116,7 +116,7 @@ class LyingAgentTest {
     }
 
     private static String task(Dockerd worker) {
-        return worker.docker("ps", "-q", "--filter", "label=com.docker.swarm.service.name=web");
+        return worker.docker("ps", "-q", "--filter", "label=com.docker.swarm.service.name=on-worker");
     }
 
     /** What an operator does about a liar: another secret for all others. */
