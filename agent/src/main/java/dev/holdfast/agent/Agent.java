@@ -404,16 +404,6 @@ public final class Agent {
         }
     }
 
-    Scheduler scheduler() {
-        return scheduler;
-    }
-
-    /** Returns whether every instance has an advert interval of at least one second. */
-    boolean advertisesSlowly() {
-        return config.vrrp().specs().stream()
-                .allMatch(spec -> spec.advertInterval().toSeconds() >= 1);
-    }
-
     /** Reads the configuration again and applies it. If it is invalid, logs all faults and changes nothing. */
     public synchronized ReloadResult reload() {
         if (!running) {

@@ -2,7 +2,6 @@ package dev.holdfast.agent;
 
 import dev.holdfast.agent.runtime.ConfigSupplier;
 import dev.holdfast.agent.runtime.StartupException;
-import dev.holdfast.agent.runtime.jvm.HeapTrimmer;
 import dev.holdfast.agent.runtime.jvm.StartCache;
 import dev.holdfast.agent.runtime.systemd.SystemdNotifier;
 import dev.holdfast.agent.runtime.systemd.SystemdStatusLine;
@@ -53,7 +52,6 @@ final class AgentSignalLoop {
         Path libDirectory = Path.of(System.getProperty("java.library.path", ""));
         StartCache.warningIfUnused(libDirectory, System.getProperty("java.vm.info", ""))
                 .ifPresent(LOG::warn);
-        HeapTrimmer.start(agent.scheduler(), agent::advertisesSlowly);
         SystemdNotifier systemd =
                 SystemdNotifier.of(System.getenv(), ProcessHandle.current().pid());
         try (SystemdWatchdog watchdog =

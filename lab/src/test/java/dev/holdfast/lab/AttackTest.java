@@ -1,6 +1,7 @@
 package dev.holdfast.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.Router.Mode;
@@ -130,6 +131,27 @@ class AttackTest {
     @Test
     void whateverAStrangerDoesCostsNoAdvertAndNoAgentItsPlace(Lab lab) {
         attack(lab, EnumSet.allOf(Attack.class), false).isAcceptable(GAP_BESIDE_OTHERS);
+    }
+
+    @Test
+    void onlyVrrpAndTheCollectorThatPausesItRunInRealTime(Lab lab) {
+        Host a = lab.host("a");
+        AgentProcess agent = AgentProcess.start(a, config(a, 200, List.of(a)));
+        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        assumeFalse(agent.log().contains("can't be scheduled in real time"), "needs real-time scheduling");
+
+        String threads = Command.run(
+                        "ps",
+                        "-T",
+                        "-o",
+                        "cls=,comm=",
+                        "-p",
+                        Long.toString(agent.process().pid()))
+                .orThrow()
+                .out();
+
+        assertThat(threads.lines().map(String::strip).filter(thread -> thread.startsWith("RR ")))
+                .containsExactlyInAnyOrder("RR vrrp", "RR vrrp-renewals", "RR VM Thread", "RR GC Thread#0");
     }
 
     private static Stream<Set<Attack>> eachAndAll() {

@@ -93,7 +93,7 @@ public final class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Turns real-time scheduling (SCHED_RR, lowest priority) on or off for the event loop and the JVM's VM thread. With
+     * Turns real-time scheduling (SCHED_RR, lowest priority) on or off for the event loop and the garbage collector. With
      * it, adverts and take-overs don't wait for a CPU on a busy host. It is off at first.
      *
      * @return completes, not on the loop, with why the kernel refused, as text; empty if it did not. The engine runs in
@@ -101,7 +101,7 @@ public final class VrrpEngine implements AutoCloseable {
      */
     public CompletableFuture<Optional<String>> realTime(boolean wanted) {
         return loop.call(() -> manager.realTime(wanted))
-                .thenApplyAsync(refused -> refused.isPresent() ? refused : RealTimeScheduling.setVmThread(wanted));
+                .thenApplyAsync(refused -> refused.isPresent() ? refused : RealTimeScheduling.setCollector(wanted));
     }
 
     /**

@@ -1,6 +1,4 @@
-/**
- * Tuning of the agent's JVM: heap trimming for a small footprint, and a check of the AOT cache for fast startup.
- */
+/** A check that the agent's JVM uses its AOT cache, which makes it start faster. */
 @NullMarked
 package dev.holdfast.agent.runtime.jvm;
 

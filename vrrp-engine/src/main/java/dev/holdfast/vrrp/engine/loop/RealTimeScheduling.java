@@ -8,14 +8,15 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Sets the scheduling policy of the calling thread and of the JVM's VM thread. The caller waits whenever the VM thread
- * collects garbage. On a busy host, a collection of a few milliseconds took up to 290 ms, because the VM thread waited
- * for a CPU.
+ * Sets the scheduling policy of the calling thread and of the garbage collector's threads, which the caller waits for in
+ * every pause. On a busy host, a collection of a few milliseconds took up to 290 ms, because the collector waited for a
+ * CPU.
  */
 public final class RealTimeScheduling {
     /**
@@ -27,8 +28,8 @@ public final class RealTimeScheduling {
     private static final int CALLING_THREAD = 0;
     private static final Path THREADS = Path.of("/proc/self/task");
 
-    /** HotSpot's name for the thread that runs stop-the-world operations. */
-    private static final String VM_THREAD_NAME = "VM Thread";
+    /** HotSpot's names for the threads that work during a pause. Concurrent marking keeps its normal priority. */
+    private static final Pattern COLLECTOR_THREAD = Pattern.compile("VM Thread|GC Thread#\\d+");
 
     private RealTimeScheduling() {}
 
@@ -41,10 +42,11 @@ public final class RealTimeScheduling {
         return set(CALLING_THREAD, "the event loop", realTime);
     }
 
-    /** Sets the policy of the VM thread. Reads files, so don't call it on an event loop. */
-    public static Optional<String> setVmThread(boolean realTime) {
-        OptionalInt thread = vmThreadId();
-        return thread.isPresent() ? set(thread.getAsInt(), "the garbage collector", realTime) : Optional.empty();
+    /** Like {@link #set(boolean)}, for the collector's threads. Reads files, so don't call it on an event loop. */
+    public static Optional<String> setCollector(boolean realTime) {
+        return collectorThreadIds().stream()
+                .flatMap(thread -> set(thread, "the garbage collector", realTime).stream())
+                .findFirst();
     }
 
     private static Optional<String> set(int thread, String name, boolean realTime) {
@@ -63,14 +65,14 @@ public final class RealTimeScheduling {
         }
     }
 
-    /** The id of the VM thread; empty if it is not found. */
-    static OptionalInt vmThreadId() {
+    static List<Integer> collectorThreadIds() {
         try (Stream<Path> threads = Files.list(THREADS)) {
-            return threads.filter(thread -> VM_THREAD_NAME.equals(nameOf(thread)))
-                    .mapToInt(thread -> Integer.parseInt(thread.getFileName().toString()))
-                    .findFirst();
+            return threads.filter(
+                            thread -> COLLECTOR_THREAD.matcher(nameOf(thread)).matches())
+                    .map(thread -> Integer.parseInt(thread.getFileName().toString()))
+                    .toList();
         } catch (IOException e) {
-            return OptionalInt.empty();
+            return List.of();
         }
     }
 

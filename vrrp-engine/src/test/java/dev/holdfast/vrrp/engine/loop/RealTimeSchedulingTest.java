@@ -13,7 +13,8 @@ class RealTimeSchedulingTest {
 
     private static Path machine() {
         return Path.of("/proc/self/task")
-                .resolve(Integer.toString(RealTimeScheduling.vmThreadId().orElseThrow()))
+                .resolve(
+                        Integer.toString(RealTimeScheduling.collectorThreadIds().getFirst()))
                 .resolve("sched");
     }
 
@@ -34,11 +35,11 @@ class RealTimeSchedulingTest {
         public void run() {
             try {
                 assertThat(RealTimeScheduling.set(true)).isEmpty();
-                assertThat(RealTimeScheduling.setVmThread(true)).isEmpty();
+                assertThat(RealTimeScheduling.setCollector(true)).isEmpty();
                 assertThat(policy(SELF)).isEqualTo("2");
                 assertThat(policy(machine())).isEqualTo("2");
                 assertThat(RealTimeScheduling.set(false)).isEmpty();
-                assertThat(RealTimeScheduling.setVmThread(false)).isEmpty();
+                assertThat(RealTimeScheduling.setCollector(false)).isEmpty();
                 assertThat(policy(SELF)).isEqualTo("0");
                 assertThat(policy(machine())).isEqualTo("0");
                 failure = null;
