@@ -69,6 +69,12 @@ public final class Link {
         Command.run("ip", "-n", switchNamespace, "link", "del", port).orThrow();
     }
 
+    /** The switch learns no further MACs on this port, like one whose table is full. */
+    void stopLearning() {
+        Command.run("bridge", "-n", switchNamespace, "link", "set", "dev", port, "learning", "off")
+                .orThrow();
+    }
+
     /** The switch's end of the cable. */
     String port() {
         return port;
