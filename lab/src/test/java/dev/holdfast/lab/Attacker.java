@@ -100,7 +100,8 @@ final class Attacker implements AutoCloseable {
 
     /** Says by ARP that the address is here, each time with another MAC. */
     void arpFlood(String address) {
-        // The bridge's table has no limit. Millions of entries stall the kernel that all hosts share, also in the next test.
+        // The bridge's table has no limit. Millions of entries stall the kernel that all hosts share, also in the next
+        // test.
         host.link().stopLearning();
         Thread flood = new Thread(() -> host.call(() -> {
             try (Arena arena = Arena.ofConfined();
