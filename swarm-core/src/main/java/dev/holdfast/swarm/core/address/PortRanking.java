@@ -136,13 +136,14 @@ final class PortRanking {
         return localResults;
     }
 
+    /** A host counts as worse until a comparison shows otherwise, so its first downgrade needs no further delay. */
     static PortStatus initialState(Timestamp now) {
         return new PortStatus(
                 PortComparison.UNKNOWN,
                 now,
                 /* proven= */ false,
                 /* missingPorts= */ List.of(),
-                /* worseSince= */ Optional.empty());
+                /* worseSince= */ Optional.of(now));
     }
 
     /**
@@ -177,8 +178,10 @@ final class PortRanking {
         // A returning host often serves before it can take the address. That time counts towards the delay.
         boolean worse =
                 peers.keySet().stream().anyMatch(peer -> portsOf(peer, router).isBetterThan(local, relevantPorts));
-        Optional<Timestamp> worseSince =
-                worse ? Optional.of(previous.worseSince().orElse(now)) : Optional.empty();
+        // Results are missing for a moment whenever the probed ports change. That must not restart the delay.
+        Optional<Timestamp> worseSince = worse
+                ? Optional.of(previous.worseSince().orElse(now))
+                : previous.worseSince().filter(_ -> !fullyProbed);
         return debounce(latest, missingPorts, worseSince, betterThanMaster, previous);
     }
 

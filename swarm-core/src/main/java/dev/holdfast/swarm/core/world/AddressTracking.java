@@ -63,7 +63,8 @@ public record AddressTracking(
      * @param proven whether this host has had a stable result other than {@code BEHIND} since its router joined the
      *     election
      * @param missingPorts the ports that count as failed on this host
-     * @param worseSince since when another host has had better ports, whether or not it could take the address
+     * @param worseSince since when another host has had better ports, whether or not it could take the address;
+     *     until the first comparison, the start
      */
     public record PortStatus(
             PortComparison comparison,

@@ -99,6 +99,10 @@ class AddressPolicyTest {
     private final List<Node> nodes = new ArrayList<>(List.of(a, b, c));
     private Kind kind = Kind.CONFIGURED;
     private List<AddressReport.Router> otherRouters = List.of();
+    private final Set<Node> stoppedAgents = new HashSet<>();
+
+    /** Whether no host has probe results, as after a start or a change of the probed ports. */
+    private boolean probesPending;
 
     /** One host with its agent's view of the cluster. */
     private final class Node {
@@ -122,7 +126,9 @@ class AddressPolicyTest {
             setContainers();
             builder.addSensor(query -> switch (query) {
                 case Query.ProbePublishedPorts ports ->
-                    ports.hosts().stream().map(this::probe).toList();
+                    probesPending
+                            ? List.of()
+                            : ports.hosts().stream().map(this::probe).toList();
                 case Query.AskPeer(String agent, PeerRequest.TasksEnd request) -> {
                     node(agent).builder.apply(new Observation.PeerRequested(name, request));
                     yield new PeerReply.Done("");
@@ -261,8 +267,6 @@ class AddressPolicyTest {
     private void moveAddressTo(Node holder) {
         nodes.forEach(node -> node.role = node.equals(holder) ? ElectionRole.HOLDER : ElectionRole.STANDBY);
     }
-
-    private final Set<Node> stoppedAgents = new HashSet<>();
 
     @BeforeEach
     void startHealthyCluster() {
@@ -428,6 +432,48 @@ class AddressPolicyTest {
         stoppedAgents.clear();
         runSeconds(1);
         assertThat(a.assessment().lastHandOver()).isPresent();
+    }
+
+    @Test
+    void gapInProbeResultsDoesNotDelayHandBack() {
+        runOnlyProxyOnB();
+        b.role = ElectionRole.LAST_RESORT;
+        runSeconds(DOWNGRADE_SECONDS);
+        probesPending = true;
+        runSeconds(PROPAGATION_SECONDS);
+        b.role = ElectionRole.STANDBY;
+        runSeconds(PROPAGATION_SECONDS);
+        assertThat(a.assessment().lastHandOver()).isEmpty();
+
+        probesPending = false;
+        runSeconds(2);
+        assertThat(a.assessment().lastHandOver()).isPresent();
+    }
+
+    @Test
+    void firstHolderAfterStartHandsOverWithFirstProbeResults() {
+        runOnlyProxyOnB();
+        probesPending = true;
+        a.role = ElectionRole.OUT;
+        runSeconds(PROPAGATION_SECONDS);
+        a.role = ElectionRole.HOLDER;
+        runSeconds(PROPAGATION_SECONDS);
+        assertThat(a.assessment().lastHandOver()).isEmpty();
+
+        probesPending = false;
+        runSeconds(2);
+        assertThat(a.assessment().lastHandOver()).isPresent();
+    }
+
+    @Test
+    void gapInProbeResultsDoesNotShortenDelayForHostThatServed() {
+        probesPending = true;
+        runSeconds(PROPAGATION_SECONDS);
+        a.openPorts = NO_PORTS;
+        probesPending = false;
+
+        assertThat(runSeconds(2)).containsExactly(FIT, FIT, FIT);
+        assertThat(runSeconds(DOWNGRADE_SECONDS)).containsExactly(OUTDONE, FIT, FIT);
     }
 
     @Test
