@@ -9,7 +9,7 @@ import dev.holdfast.vrrp.engine.status.EngineException;
 import io.netty.channel.IoEvent;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoRegistration;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandle;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -17,8 +17,10 @@ import io.netty.channel.epoll.EpollIoOps;
 import io.netty.channel.unix.FileDescriptor;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -42,7 +44,6 @@ public final class EngineLoop implements DescriptorWatcher {
      */
     private static final long LEAD_NANOS = 1_000_000;
 
-    private final MultiThreadIoEventLoopGroup group;
     private final IoEventLoop loop;
     private final DeadlineQueue deadlines = new DeadlineQueue(LEAD_NANOS, EngineLoop::now);
     private Runnable atEndOfTurn = () -> {};
@@ -60,8 +61,14 @@ public final class EngineLoop implements DescriptorWatcher {
             throw new EngineException(
                     "epoll is not available: Linux on x86-64 or aarch64 is needed", Epoll.unavailabilityCause());
         }
-        this.group = new MultiThreadIoEventLoopGroup(1, threads, EpollIoHandler.newFactory());
-        this.loop = group.next();
+        this.loop = new SingleThreadIoEventLoop(/* parent= */ null, threads, EpollIoHandler.newFactory()) {
+            // Netty's default queue spins until a producer has finished its offer. If the real-time loop has preempted
+            // that producer, it spins for up to a second (priority inversion).
+            @Override
+            protected Queue<Runnable> newTaskQueue(int maxPendingTasks) {
+                return new ConcurrentLinkedQueue<>();
+            }
+        };
     }
 
     /** The engine's clock, in nanoseconds. It keeps running while the host is suspended. */
@@ -136,7 +143,7 @@ public final class EngineLoop implements DescriptorWatcher {
     public CompletableFuture<Void> shutdown() {
         stopped = true;
         CompletableFuture<Void> done = new CompletableFuture<>();
-        group.shutdownGracefully(0, STOP_LIMIT_SECONDS, TimeUnit.SECONDS).addListener(f -> done.complete(null));
+        loop.shutdownGracefully(0, STOP_LIMIT_SECONDS, TimeUnit.SECONDS).addListener(f -> done.complete(null));
         return done;
     }
 
