@@ -38,13 +38,18 @@ record AttackCost(
 
     private static final double TICKS_PER_SECOND = 100;
 
-    /** Looks at the agent for so long, which must be MASTER. */
-    static AttackCost of(Lab lab, AgentProcess agent, Duration length) {
+    /** Watches the agent, which must be MASTER, from the attack's first packet on, when its code is still cold. */
+    static AttackCost of(Lab lab, AgentProcess agent, Runnable beginAttack, Duration length) {
         int linesBefore = agent.process().lines().size();
         long megabytes = 0;
         long slowest = 0;
         int unanswered = 0;
         try (Sniffer sniffer = lab.sniffAdvertsOf(agent.host())) {
+            Await.until(
+                    "an advert before the attack",
+                    Duration.ofSeconds(10),
+                    () -> !sniffer.adverts().isEmpty());
+            beginAttack.run();
             long ticksBefore = processorTicks(agent);
             long start = System.nanoTime();
             while (System.nanoTime() - start < length.toNanos()) {

@@ -187,8 +187,7 @@ class AttackTest {
                 Attacker third = new Attacker(a, alone)) {
             Scene scene =
                     new Scene(agent, other, first, second, third, agent.status().at("/instances/0"));
-            attacks.forEach(attack -> begin(attack, scene));
-            cost = AttackCost.of(lab, agent, LENGTH);
+            cost = AttackCost.of(lab, agent, () -> attacks.forEach(attack -> begin(attack, scene)), LENGTH);
             assertThat(other.process().linesFrom(lines))
                     .noneMatch(line -> line.text().contains("Entering MASTER"));
             assertThat(lab.holders(Router.VIP)).containsExactly(a);

@@ -38,8 +38,14 @@ import org.jspecify.annotations.Nullable;
  * that address, and the kernel drops packets with a local source before the first socket sees them.
  */
 public final class AdvertDispatcher {
-    /** The most datagrams read per turn, so that a flood can't delay the timers. */
-    private static final int BATCH = 256;
+    /**
+     * The most datagrams read per turn, so that a flood can't delay the timers. Before its code is compiled, one
+     * signature check takes up to 0.4 ms.
+     */
+    private static final int BATCH = 16;
+
+    /** The most datagrams read before a timeout counts: one for each virtual router id. */
+    private static final int BACKLOG = 256;
 
     private static final int VRIDS = 256;
 
@@ -130,7 +136,7 @@ public final class AdvertDispatcher {
             if (current == null) {
                 current = services.sockets().raw(family, link.index());
                 socket = current;
-                watch = services.watches().watch(current.fd(), this::drain);
+                watch = services.watches().watch(current.fd(), () -> read(/* fromOwnerSocket= */ false, BATCH));
                 groupsChanged = true;
             }
             if (groupsChanged) {
@@ -198,7 +204,7 @@ public final class AdvertDispatcher {
         try {
             RawSocket opened = services.sockets().ownerAdverts(open.ifindex(), held);
             ownerSocket = opened;
-            ownerWatch = services.watches().watch(opened.fd(), () -> drain(true));
+            ownerWatch = services.watches().watch(opened.fd(), () -> read(/* fromOwnerSocket= */ true, BATCH));
         } catch (SystemCallException e) {
             // The next claim tries again.
             closeOwnerSocket();
@@ -217,13 +223,13 @@ public final class AdvertDispatcher {
         }
     }
 
-    /** Reads the datagrams that are waiting, up to a batch. */
+    /** Reads the datagrams that are waiting, up to {@value #BACKLOG}. */
     public void drain() {
-        drain(false);
+        read(/* fromOwnerSocket= */ false, BACKLOG);
     }
 
-    private void drain(boolean fromOwnerSocket) {
-        for (int i = 0; i < BATCH; i++) {
+    private void read(boolean fromOwnerSocket, int limit) {
+        for (int i = 0; i < limit; i++) {
             // Handling a datagram may have closed the socket.
             RawSocket open = fromOwnerSocket ? ownerSocket : socket;
             if (open == null) {
