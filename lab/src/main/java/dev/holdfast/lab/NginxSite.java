@@ -91,6 +91,8 @@ public final class NginxSite {
         return client.during(() -> engines().forEach(engine -> {
             stop.accept(engine.host());
             engine.stop();
+            // A stopping engine can leak a VXLAN link, which blocks every task on its network. A reboot removes it.
+            engine.host().exec("sh", "-c", "ip -br link show type vxlan | cut -d' ' -f1 | xargs -rn1 ip link del");
             engine.relaunch(cluster.lab());
             start.accept(engine.host());
             cluster.awaitAllManagers(LIMIT);
