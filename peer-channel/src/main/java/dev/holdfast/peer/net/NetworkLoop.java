@@ -14,6 +14,7 @@ import io.netty.channel.PreferHeapByteBufAllocator;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -36,6 +37,13 @@ public final class NetworkLoop {
 
     /** The maximum number of bytes in one read from a socket. */
     public static final int MAX_READ_BYTES = 8 * 1024;
+
+    static {
+        // An exiting JVM waits 300 ms for a thread that is in select(), which would prolong each restart of the agent.
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+            var _ = LOOP.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+        }));
+    }
 
     private NetworkLoop() {}
 
