@@ -73,14 +73,12 @@ public final class NginxSite {
         awaitAllManagers();
         return client.during(() -> {
             Dockerd drained = holder();
-            manager.docker(
-                    "node", "update", "--availability", "drain", drained.host().name());
+            Swarm.setAvailability(manager, drained.host().name(), "drain");
             Await.until(
                     "the task to end",
                     LIMIT,
                     () -> drained.get("/containers/json").isEmpty());
-            manager.docker(
-                    "node", "update", "--availability", "active", drained.host().name());
+            Swarm.setAvailability(manager, drained.host().name(), "active");
             awaitAllManagers();
         });
     }

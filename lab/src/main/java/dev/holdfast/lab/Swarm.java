@@ -129,6 +129,17 @@ public final class Swarm {
         return names;
     }
 
+    /**
+     * Sets a node to {@code active}, {@code pause} or {@code drain}. Retries, because Swarm refuses an update while it
+     * changes the node itself, and during the election that a returning manager can cause.
+     */
+    public static void setAvailability(Dockerd manager, String node, String availability) {
+        Await.until(
+                node + " to be set to " + availability,
+                Duration.ofMinutes(2),
+                () -> manager.dockerSucceeds("node", "update", "--availability=" + availability, node));
+    }
+
     /** Makes a service that sleeps, and does not wait for its tasks. */
     public static void createService(Dockerd manager, String name, int replicas) {
         createService(manager, name, List.of("--replicas", Integer.toString(replicas)), "sleep", "100000");

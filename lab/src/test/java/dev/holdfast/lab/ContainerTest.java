@@ -215,13 +215,13 @@ class ContainerTest {
         List<Dockerd> engines = engines(lab, "a", "b", "c");
         Dockerd survivor = engines.getLast();
         Swarm.ofManagers(engines);
-        survivor.docker("node", "update", "--availability=pause", "c");
+        Swarm.setAvailability(survivor, "c", "pause");
         Swarm.createService(survivor, "web", 1);
         Swarm.createWebService(survivor, "db", List.of("--mount", "src=db,dst=/data"));
         for (String service : List.of("web", "db")) {
             Await.until(service + " to run", SOON, () -> engines.stream().anyMatch(engine -> runs(engine, service)));
         }
-        survivor.docker("node", "update", "--availability=active", "c");
+        Swarm.setAvailability(survivor, "c", "active");
         formCluster(lab, engines);
         String file = "host/etc/holdfast/holdfast.conf";
         survivor.host()

@@ -68,7 +68,7 @@ class DataTest {
             assertThat(survivor.docker("volume", "ls", "-q").lines()).containsExactly("cache");
             assertThat(agent.status().toString()).doesNotContain("data-left-behind");
 
-            survivor.docker("node", "update", "--availability", "drain", "m2");
+            Swarm.setAvailability(survivor, "m2", "drain");
             awaitStatus(agent, "The old volume is on m2");
             assertThat(List.of(init, doctor, forecast))
                     .allSatisfy(text -> assertThat(text).contains(ADVICE));
@@ -219,7 +219,7 @@ class DataTest {
                         "while /bin/busybox ping -c 1 -W 3 db; do /bin/busybox sleep 1; done; exit 1");
                 Await.until("the client to run", SwarmTrial.RAFT, () -> runs(home, "client"));
             }
-            survivor.docker("node", "update", "--availability=active", "m2");
+            Swarm.setAvailability(survivor, "m2", "active");
             awaitStatus(trial.agent(survivor), ADVICE);
 
             loseLeader(trial);
@@ -294,7 +294,7 @@ class DataTest {
     private static void scheduleOnlyOn(SwarmTrial trial, String host) {
         for (Dockerd engine : trial.cluster().engines()) {
             String name = engine.host().name();
-            trial.manager(1).docker("node", "update", "--availability", name.equals(host) ? "active" : "pause", name);
+            Swarm.setAvailability(trial.manager(1), name, name.equals(host) ? "active" : "pause");
         }
     }
 
@@ -311,12 +311,10 @@ class DataTest {
         List<Dockerd> others = trial.cluster().engines().stream()
                 .filter(engine -> !engine.equals(home))
                 .toList();
-        others.forEach(other -> manager.docker(
-                "node", "update", "--availability", "pause", other.host().name()));
+        others.forEach(other -> Swarm.setAvailability(manager, other.host().name(), "pause"));
         names.forEach(name -> Swarm.createWebService(manager, name, List.of("--mount", "src=" + name + ",dst=/data")));
         names.forEach(name -> Await.until(name + " to run", SwarmTrial.RAFT, () -> runs(home, name)));
-        others.forEach(other -> manager.docker(
-                "node", "update", "--availability", "active", other.host().name()));
+        others.forEach(other -> Swarm.setAvailability(manager, other.host().name(), "active"));
     }
 
     /** The survivor's agent restarts meanwhile, so it knows only what it has saved. */

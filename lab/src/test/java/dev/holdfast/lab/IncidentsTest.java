@@ -82,14 +82,14 @@ class IncidentsTest {
         List<Dockerd> lost = cluster.managers().subList(0, 2);
         Dockerd survivor = cluster.managers().getLast();
         // Holdfast heals at once only if a service is lost with the hosts.
-        survivor.docker("node", "update", "--availability=pause", "m3");
+        Swarm.setAvailability(survivor, "m3", "pause");
         Swarm.createService(survivor, "app", 1);
         Await.until(
                 "the service to run",
                 LIMIT,
                 () -> survivor.docker("service", "ps", "app", "--format={{.CurrentState}}")
                         .contains("Running"));
-        survivor.docker("node", "update", "--availability=active", "m3");
+        Swarm.setAvailability(survivor, "m3", "active");
         assertQuiet(Duration.ofSeconds(15));
 
         lost.forEach(engine -> engine.host().link().cut());

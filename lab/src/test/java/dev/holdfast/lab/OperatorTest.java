@@ -100,12 +100,12 @@ class OperatorTest {
         agentB.awaitSwarmState("HAS_LEADER", SOON);
         String nodeA = engineA.get("/info").path("Swarm").path("NodeID").asText();
 
-        engineB.docker("node", "update", "--availability", "drain", nodeA);
+        Swarm.setAvailability(engineB, nodeA, "drain");
         agentA.awaitVrrpState(Router.INSTANCE, "FAULT", RAFT);
         lab.awaitSoleHolder(b, Router.VIP, SOON);
         assertThat(agentA.command("status", "localhost"))
                 .contains("fault: swarm health", "swarm health: DOWN (node drained)");
-        engineB.docker("node", "update", "--availability", "active", nodeA);
+        Swarm.setAvailability(engineB, nodeA, "active");
         lab.awaitSoleHolder(a, Router.VIP, RAFT);
 
         // Docker is down on one host, and the other one's Swarm has lost its quorum: it must not be faulted for that.

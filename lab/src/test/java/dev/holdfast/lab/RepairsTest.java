@@ -35,12 +35,12 @@ class RepairsTest {
                     AgentProcess agent = trial.agent(survivor);
                     agent.awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
                     Await.until("two managers", SwarmTrial.RAFT, () -> SwarmCluster.reachableManagers(survivor) == 2);
-                    survivor.docker("node", "update", "--availability=pause", "m1");
-                    survivor.docker("node", "update", "--availability=pause", "w1");
+                    Swarm.setAvailability(survivor, "m1", "pause");
+                    Swarm.setAvailability(survivor, "w1", "pause");
                     Swarm.createWebService(
                             survivor, "db", List.of("--mount=src=db,dst=/data", "--restart-condition=on-failure"));
                     String before = awaitAnother(worker, "db", "");
-                    survivor.docker("node", "update", "--availability=active", "w1");
+                    Swarm.setAvailability(survivor, "w1", "active");
                     trial.agent(first).close();
                     first.kill();
                     trial.agent(worker).process().awaitLine("Swarm: restart-docker", REPAIR);

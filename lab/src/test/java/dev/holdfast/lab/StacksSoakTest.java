@@ -161,13 +161,8 @@ class StacksSoakTest {
     private static void setOthers(SwarmTrial trial, Dockerd home, String availability) {
         trial.cluster().engines().stream()
                 .filter(engine -> !engine.equals(home))
-                .forEach(other -> trial.manager(1)
-                        .docker(
-                                "node",
-                                "update",
-                                "--availability",
-                                availability,
-                                other.host().name()));
+                .forEach(other ->
+                        Swarm.setAvailability(trial.manager(1), other.host().name(), availability));
     }
 
     private static void awaitWarning(AgentProcess agent, String stack) {

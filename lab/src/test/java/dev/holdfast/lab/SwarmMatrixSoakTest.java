@@ -247,8 +247,7 @@ class SwarmMatrixSoakTest {
     }
 
     private static void setAvailability(Dockerd manager, Dockerd node, String availability) {
-        manager.docker(
-                "node", "update", "--availability", availability, node.host().name());
+        Swarm.setAvailability(manager, node.host().name(), availability);
     }
 
     private static String withLowestPriority(Dockerd engine) {

@@ -75,10 +75,10 @@ class SwitchFromKeepalivedTest {
         assertThat(swarm.forceCalls()).isZero();
 
         // While every service runs, healing is in no hurry. So one runs only on the hosts that get lost.
-        third.docker("node", "update", "--availability", "pause", "m3");
+        Swarm.setAvailability(third, "m3", "pause");
         Swarm.createService(third, "app", 1);
         Await.until("app to run", SOON, () -> runsApp(first) || runsApp(second));
-        third.docker("node", "update", "--availability", "active", "m3");
+        Swarm.setAvailability(third, "m3", "active");
         SwarmCluster.Contents before = SwarmCluster.Contents.of(third);
         Await.holdsFor("the agents to have time to see it", Duration.ofSeconds(20), () -> !runsApp(third));
 

@@ -130,22 +130,14 @@ public final class Shop {
                 .filter(engine -> !engine.equals(home))
                 .map(engine -> engine.host().name())
                 .toList();
-        others.forEach(node -> setAvailability(manager, node, "pause"));
+        others.forEach(node -> Swarm.setAvailability(manager, node, "pause"));
         create(manager, name, script, options);
         Await.until(
                 name + " to get a node",
                 LIMIT,
                 () -> !manager.docker("service", "ps", "--format={{.Node}}", name)
                         .isEmpty());
-        others.forEach(node -> setAvailability(manager, node, "active"));
-    }
-
-    /** An update is refused if Swarm changes the node at the same time. */
-    private static void setAvailability(Dockerd manager, String node, String availability) {
-        Await.until(
-                node + " to be set to " + availability,
-                LIMIT,
-                () -> manager.dockerSucceeds("node", "update", "--availability=" + availability, node));
+        others.forEach(node -> Swarm.setAvailability(manager, node, "active"));
     }
 
     private static void create(Dockerd manager, String name, String script, String... options) {

@@ -207,15 +207,12 @@ class WeekSoakTest {
     /** Drains first, because the host may be the only one with the proxy. */
     private void maintain(Dockerd engine) {
         String node = engine.host().name();
-        first.docker("node", "update", "--availability=drain", node);
+        Swarm.setAvailability(first, node, "drain");
         Await.untilEqual("the tasks of " + node, LIMIT, () -> engine.docker("ps", "--quiet"), "");
         Await.until("the proxy", LIMIT, () -> web.isServedBy(1));
         System.out.println(machines.agent(engine).command("maintenance", "on"));
         restartDocker(engine);
-        Await.until(
-                node + " to be active",
-                LIMIT,
-                () -> first.dockerSucceeds("node", "update", "--availability=active", node));
+        Swarm.setAvailability(first, node, "active");
         machines.agent(engine).command("maintenance", "off");
     }
 
