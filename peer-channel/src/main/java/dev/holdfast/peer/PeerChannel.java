@@ -35,6 +35,8 @@ public final class PeerChannel implements AutoCloseable {
     /** The clients' IP addresses, which the server reads on the event loop without taking the lock. */
     private volatile Set<InetAddress> peerAddresses = Set.of();
 
+    private volatile Runnable connectListener = () -> {};
+
     private boolean closed;
 
     /**
@@ -67,6 +69,11 @@ public final class PeerChannel implements AutoCloseable {
                 refusalLog,
                 this::isPeerAddress,
                 this::onPeerConnected);
+    }
+
+    /** Sets what runs whenever an outgoing connection becomes ready for requests. It should return quickly. */
+    public void setConnectListener(Runnable listener) {
+        connectListener = listener;
     }
 
     /** Starts listening, and retries on failure; see {@link #listenError()}. */
@@ -109,7 +116,14 @@ public final class PeerChannel implements AutoCloseable {
 
     private PeerClient startClient(InetSocketAddress address) {
         PeerClient client = new PeerClient(
-                address, identity, limits, duplicateNames, connectionsByName, refusalLog, this::onClientDisconnected);
+                address,
+                identity,
+                limits,
+                duplicateNames,
+                connectionsByName,
+                refusalLog,
+                () -> connectListener.run(),
+                this::onClientDisconnected);
         client.start();
         return client;
     }

@@ -60,6 +60,7 @@ final class PeerClient implements AutoCloseable {
     private final DuplicateNames duplicateNames;
     private final ConnectionsByName connectionsByName;
     private final RefusalLog refusalLog;
+    private final Runnable onConnected;
     private final Consumer<PeerClient> onDisconnected;
 
     /** Releasing a permit ends the backoff early. */
@@ -126,6 +127,7 @@ final class PeerClient implements AutoCloseable {
     /**
      * Creates a client that does not connect until {@link #start} is called.
      *
+     * @param onConnected called when a connection has become ready for requests
      * @param onDisconnected called after an established connection has ended, so that the peer's other addresses can be
      *     tried
      */
@@ -136,6 +138,7 @@ final class PeerClient implements AutoCloseable {
             DuplicateNames duplicateNames,
             ConnectionsByName connectionsByName,
             RefusalLog refusalLog,
+            Runnable onConnected,
             Consumer<PeerClient> onDisconnected) {
         this.address = address;
         this.identity = identity;
@@ -143,6 +146,7 @@ final class PeerClient implements AutoCloseable {
         this.duplicateNames = duplicateNames;
         this.connectionsByName = connectionsByName;
         this.refusalLog = refusalLog;
+        this.onConnected = onConnected;
         this.onDisconnected = onDisconnected;
         this.backoffNanos = limits.minBackoff().toNanos();
     }
@@ -259,6 +263,7 @@ final class PeerClient implements AutoCloseable {
         if (closed) {
             current.close();
         }
+        onConnected.run();
         RefusedException reason = current.closeReason.join();
         // A connection that merely ended (CUT_OFF), for example because the peer stopped, is not a refusal.
         if (reason.refusal() != PeerRefusal.CUT_OFF) {

@@ -63,6 +63,17 @@ class PeerChannelTest {
     }
 
     @Test
+    void notifiesListenerOnceRequestsCanBeSent() {
+        Agent a = fixture.startAgent("a", SECRET);
+        CompletableFuture<ChannelResponse> response = new CompletableFuture<>();
+        a.channel().setConnectListener(() -> response.complete(a.request("b", "state?")));
+
+        a.connect(fixture.startAgent("b", SECRET));
+
+        assertThat(response).succeedsWithin(TIMEOUT).isEqualTo(new ChannelResponse.Success("a asked b: state?"));
+    }
+
+    @Test
     void refusesDifferentSecretOnBothSides() {
         Agent a = fixture.startAgent("a", SECRET);
         Agent b = fixture.startAgent("b", OTHER_SECRET);

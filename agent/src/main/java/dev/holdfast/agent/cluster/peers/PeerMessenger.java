@@ -176,6 +176,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     inbox::handleMessage,
                     refusalCounts,
                     PeerLimits.DEFAULT);
+            // An address returns to a host that has just started only after that host has reported.
+            newChannel.setConnectListener(wakeUps::release);
             membership.open(current.config().secrets());
             channel = newChannel;
             openedNanos = System.nanoTime();

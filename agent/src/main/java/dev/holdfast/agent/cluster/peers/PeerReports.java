@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cluster.peers;
 
+import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -33,7 +34,9 @@ final class PeerReports {
                     report.agent(),
                     (_, old) -> old == null ? KnownPeers.Peer.of(report, now) : old.withReport(report, now));
         }
-        return before != null && !before.report().serving().equals(report.serving());
+        AddressReport previous =
+                before == null ? AddressReport.EMPTY : before.report().serving();
+        return !previous.equals(report.serving());
     }
 
     /** Drops unexpected agents when the table is full, so that invented names can't keep out real agents. */

@@ -7,8 +7,16 @@ import dev.holdfast.swarm.core.world.KnownPeers;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a flood of invented agent names cannot keep a real agent out of the bounded table of reports. */
+/** Tests the bounded table of reports. */
 class PeerReportsTest {
+
+    @Test
+    void firstReportAboutAddressesCountsAsChange() {
+        PeerReports reports = new PeerReports();
+
+        assertThat(reports.recordReport(SampleMessages.report())).isTrue();
+        assertThat(reports.recordReport(SampleMessages.report())).isFalse();
+    }
 
     @Test
     void evictsUnexpectedAgentsWhenFull() {
