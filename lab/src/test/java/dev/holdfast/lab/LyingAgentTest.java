@@ -95,6 +95,7 @@ class LyingAgentTest {
                         && task(worker).equals(task));
 
         lost.forEach(engine -> engine.host().link().cut());
+        dialOnly(survivor, worker);
         master.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
         master.awaitRefusal("peer-sees-leader", SOON);
         assertThat(master.command("status", "localhost")).contains("another agent sees a leader", "liar");
@@ -107,6 +108,18 @@ class LyingAgentTest {
         cluster.awaitAllManagers(SwarmTrial.REUNION);
         assertThat(cluster.forceCalls()).isOne();
         assertThat(task(worker)).as("the same task as at first").isEqualTo(task);
+    }
+
+    /**
+     * A worker dials a random manager, lost ones included, after a backoff of up to 8 s. If it misses the new leader for
+     * 30 s, Swarm replaces its tasks, with or without a liar. {@link DataTest} covers that case.
+     */
+    private static void dialOnly(Dockerd manager, Dockerd worker) {
+        worker.host().exec("nft", """
+                table ip dial {
+                    chain output { type nat hook output priority -100; tcp dport 2377 dnat to %s; }
+                }
+                """.formatted(manager.host().address()));
     }
 
     private static int priority(SwarmCluster cluster, Dockerd engine) {
