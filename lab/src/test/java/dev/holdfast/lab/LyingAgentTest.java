@@ -95,7 +95,6 @@ class LyingAgentTest {
                         && task(worker).equals(task));
 
         lost.forEach(engine -> engine.host().link().cut());
-        dialOnly(survivor, worker);
         master.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
         master.awaitRefusal("peer-sees-leader", SOON);
         assertThat(master.command("status", "localhost")).contains("another agent sees a leader", "liar");
@@ -103,6 +102,7 @@ class LyingAgentTest {
 
         reload(cluster, List.of(survivor, worker), agents, honest);
         SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
+        dialOnly(survivor, worker);
         lost.forEach(engine -> engine.host().link().restore());
         reload(cluster, lost, agents, honest);
         cluster.awaitAllManagers(SwarmTrial.REUNION);
@@ -112,7 +112,8 @@ class LyingAgentTest {
 
     /**
      * A worker dials a random manager, lost ones included, after a backoff of up to 8 s. If it misses the new leader for
-     * 30 s, Swarm replaces its tasks, with or without a liar. {@link DataTest} covers that case.
+     * 30 s, Swarm replaces its tasks, with or without a liar. {@link DataTest} covers that case. Before the force,
+     * this redirect would make the worker's agent report that the lost managers answer.
      */
     private static void dialOnly(Dockerd manager, Dockerd worker) {
         worker.host().exec("nft", """
