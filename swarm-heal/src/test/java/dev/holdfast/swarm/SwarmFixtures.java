@@ -102,6 +102,11 @@ public final class SwarmFixtures {
 
     /** Returns the replies in a healthy Swarm of {@code count} managers, led by manager number {@code leader}. */
     public static DockerReplies hasLeader(int count, int leader) {
+        return hasLeader(count, leader, CLUSTER);
+    }
+
+    /** Like {@link #hasLeader(int, int)}, in a Swarm with the given settings. */
+    public static DockerReplies hasLeader(int count, int leader, ClusterFacts cluster) {
         SwarmInfo info = new SwarmInfo(
                 "active",
                 true,
@@ -109,7 +114,7 @@ public final class SwarmFixtures {
                 Optional.of("10.0.0.1"),
                 Optional.empty(),
                 remoteManagers(count),
-                Optional.of(CLUSTER));
+                Optional.of(cluster));
         return new DockerReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(nodes(managers(count, leader))));
     }
 

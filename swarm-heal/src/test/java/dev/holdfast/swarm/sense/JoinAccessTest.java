@@ -190,6 +190,18 @@ class JoinAccessTest {
     }
 
     @Test
+    void keepsNoSavedTokensUnderAutolock() {
+        PeerReply admitted = TOKENS.createAdmission("m1", /* asManager= */ true, MANAGERS);
+        assertThat(outcome(admitted, "ours")).isEqualTo("SWMTKN-M");
+
+        ClusterFacts autolocked =
+                new ClusterFacts(SwarmFixtures.CLUSTER.id(), /* autolock= */ true, 4789, Optional.empty(), 0);
+        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(/* count= */ 2, /* leader= */ 1, autolocked);
+        fixture.runSeconds(2 * TOKEN_SYNC_SECONDS);
+        assertThat(outcome(admitted, "ours")).isEqualTo("join-token-missing");
+    }
+
+    @Test
     void triesNextAgentAfterDenial() {
         for (PeerReply scriptedReply : List.of(
                 new PeerReply.NoAnswer(""),
