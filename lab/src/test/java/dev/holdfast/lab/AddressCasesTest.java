@@ -83,7 +83,7 @@ class AddressCasesTest {
     }
 
     @Test
-    void aRunningContainerHoldsTheAddressWhileNoneIsHealthy(Lab lab) throws IOException {
+    void runningContainerHoldsAddressWhileNoneIsHealthy(Lab lab) throws IOException {
         startForDns(lab);
         up(a, file("check_broken_everywhere"));
         up(b, file("check_broken_everywhere"));
@@ -100,7 +100,7 @@ class AddressCasesTest {
     }
 
     @Test
-    void aShortFreezeAndAReturningCableMoveNothing(Lab lab) throws IOException {
+    void keepsAddressOnShortFreezeAndReturningCable(Lab lab) throws IOException {
         startForDns(lab);
         up(a, file("short_freeze"));
         lab.awaitSoleHolder(a.host(), ADDRESS, SOON);
@@ -129,7 +129,7 @@ class AddressCasesTest {
     }
 
     @Test
-    void onlyAContainerThatClientsReachClaimsTheAddress(Lab lab) throws IOException {
+    void onlyReachableContainerClaimsAddress(Lab lab) throws IOException {
         startForDns(lab);
         up(a, file("ports_on_own_address"));
         Examples.shell(
@@ -153,7 +153,7 @@ class AddressCasesTest {
     }
 
     @Test
-    void theAddressLeavesADeadMainPortWhileTheSwarmIsOnAnotherNetwork(Lab lab) {
+    void leavesDeadMainPortWhileSwarmUsesOtherNetwork(Lab lab) {
         start(lab);
         a.host().attach("vpn0", "10.78.0.1/24");
         b.host().attach("vpn0", "10.78.0.2/24");
@@ -177,7 +177,7 @@ class AddressCasesTest {
     }
 
     @Test
-    void theRefusalOfAnAddressInAnotherNetworkGivesALineThatWorks(Lab lab) throws IOException {
+    void suggestsWorkingInstanceForAddressInOtherNetwork(Lab lab) throws IOException {
         Host host = lab.host("a");
         lab.gateway();
         AgentProcess agent = joined.add(host, "");
@@ -205,7 +205,7 @@ class AddressCasesTest {
     }
 
     @Test
-    void mosquittoAndSer2netNoticeNoProbe(Lab lab) throws IOException {
+    void probesAreInvisibleToMosquittoAndSer2net(Lab lab) throws IOException {
         start(lab);
         Swarm.ofManagers(List.of(a, b));
         deploy("mosquitto", 1883, "-c", "listener 1883\nuser root\n");

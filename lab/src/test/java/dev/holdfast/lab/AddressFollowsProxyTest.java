@@ -57,7 +57,7 @@ class AddressFollowsProxyTest {
     }
 
     @Test
-    void theAddressReturnsToTheOnlyProxy(Lab lab) {
+    void returnsAddressToOnlyProxy(Lab lab) {
         start(lab);
         Dockerd edge = cluster.engines().getLast();
         AgentProcess agent = agents.getLast();
@@ -93,7 +93,7 @@ class AddressFollowsProxyTest {
     }
 
     @Test
-    void oneServiceForEachHostSharesAnAddress(Lab lab) {
+    void sharesAddressBetweenPerHostServices(Lab lab) {
         start(lab);
         Dockerd second = cluster.engines().getLast();
         agents.getFirst().command("address", "allow", ADDRESS);
@@ -108,7 +108,7 @@ class AddressFollowsProxyTest {
     }
 
     @Test
-    void aRollingUpdateOfAnUnlabelledProxyLeavesNoGap(Lab lab) {
+    void rollingUpdateOfUnlabelledProxyLeavesNoGap(Lab lab) {
         start(lab);
         List<String> options = new ArrayList<>(Swarm.AT_PORT_80_OF_EACH_HOST);
         options.addAll(List.of("--network=backend", "--update-delay=5s", "--stop-signal=KILL"));

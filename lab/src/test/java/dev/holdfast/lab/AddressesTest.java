@@ -29,7 +29,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Execution(ExecutionMode.CONCURRENT)
 class AddressesTest {
     @Test
-    void nothingIsLeftOfAKilledMasterAfterFourSecondsAtOneAdvertASecond(Lab lab) {
+    void addressOfKilledMasterExpiresWithinFourSeconds(Lab lab) {
         Host a = lab.host("a");
         List<VipWatch> watches = RouterPair.VIPS.stream().map(lab::watch).toList();
         AgentProcess agent = AgentProcess.start(a, RouterPair.holdfast(a, 200, Duration.ofSeconds(1)));
@@ -59,7 +59,7 @@ class AddressesTest {
     }
 
     @Test
-    void twoMastersThatDoNotHearEachOtherSayWhoTheOtherIsAndWhatToDo(Lab lab) {
+    void isolatedMastersReportEachOtherWithRemedy(Lab lab) {
         RouterPair routers = RouterPair.start(lab, Program.HOLDFAST, Program.HOLDFAST);
         List<Rival> both = List.of(routers.first(), routers.second());
         int firstSaid = printed(routers.first());
@@ -121,7 +121,7 @@ class AddressesTest {
     }
 
     @Test
-    void whoeverRemovesAnAddressAgainAndAgainIsNamedAndDoesNotGetItsWay(Lab lab) throws IOException {
+    void restoresRepeatedlyRemovedAddressAndNamesRemover(Lab lab) throws IOException {
         RouterPair routers = RouterPair.start(lab, Program.HOLDFAST, Program.HOLDFAST);
         Rival owner = routers.first();
         Host host = owner.host();

@@ -29,7 +29,7 @@ class AgentTest {
     }
 
     @Test
-    void sigtermHandsTheAddressOver(Lab lab) {
+    void handsAddressOverOnSigterm(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host client = lab.host("client");
@@ -76,7 +76,7 @@ class AgentTest {
     }
 
     @Test
-    void theStatusIsServedEverywhereTheContractSays(Lab lab) {
+    void servesStatusOnAllEndpoints(Lab lab) {
         Host a = lab.host("a");
         AgentProcess agent = start(a, 200);
         lab.awaitSoleHolder(a, Router.VIP, SOON);
@@ -94,7 +94,7 @@ class AgentTest {
     }
 
     @Test
-    void aFailingScriptOfWeightZeroGivesFaultAndReleases(Lab lab) {
+    void faultsAndReleasesOnFailingScriptWithoutWeight(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         VipWatch watch = lab.watch(Router.VIP);
@@ -115,7 +115,7 @@ class AgentTest {
     }
 
     @Test
-    void aHostThatReturnsTakesTheAddressFromNobodyBeforeItKnowsItsHealth(Lab lab) {
+    void returningHostStaysBackupUntilHealthIsKnown(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         start(b, 100);
@@ -137,7 +137,7 @@ class AgentTest {
     }
 
     @Test
-    void aTrackedInterfaceWithoutItsLinkGivesFaultAndComesBack(Lab lab) {
+    void faultsWhileTrackedInterfaceIsDown(Lab lab) {
         Host a = lab.host("a");
         a.exec("ip", "link", "add", "uplink", "type", "veth", "peer", "name", "far");
         a.exec("ip", "link", "set", "uplink", "up");
@@ -159,7 +159,7 @@ class AgentTest {
     }
 
     @Test
-    void aFailingScriptOfNegativeWeightMovesTheAddress(Lab lab) {
+    void movesAddressOnFailingScriptWithNegativeWeight(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Sniffer sniffer = lab.sniff();
@@ -204,7 +204,7 @@ class AgentTest {
     }
 
     @Test
-    void hooksRunInOrderWithKeepalivedsArguments(Lab lab) {
+    void runsHooksInOrderWithKeepalivedArguments(Lab lab) {
         Host a = lab.host("a");
         Path notify = a.writeScript("notify.sh", "#!/bin/sh\necho \"$@\" >> " + a.folder() + "/notified\n");
         Path stop = a.writeScript("stop.sh", "#!/bin/sh\necho stop \"$@\" >> " + a.folder() + "/notified\n");
@@ -220,7 +220,7 @@ class AgentTest {
     }
 
     @Test
-    void scriptsRunAsKeepalivedRunsThem(Lab lab) throws IOException {
+    void runsScriptsLikeKeepalived(Lab lab) throws IOException {
         Host a = lab.host("a");
         String notified = a.folder() + "/notified";
         Path open = a.writeScript("open.sh", "#!/bin/sh\necho open >> " + notified + "\n");
@@ -260,7 +260,7 @@ class AgentTest {
     }
 
     @Test
-    void aReloadWithAnInvalidFileChangesNothing(Lab lab) {
+    void ignoresReloadOfInvalidFile(Lab lab) {
         Host a = lab.host("a");
         VipWatch watch = lab.watch(Router.VIP);
         Router router = Router.tolerant(Mode.V3_FAST, 150);

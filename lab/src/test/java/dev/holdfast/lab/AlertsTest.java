@@ -111,7 +111,7 @@ class AlertsTest {
     }
 
     @Test
-    void joinCopiesTheUrlAndThreeHostsSendOneMessageForOneEvent(Lab lab) {
+    void joinCopiesUrlAndClusterSendsOneMessagePerEvent(Lab lab) {
         Ntfy ntfy = Ntfy.start(lab.host("ntfy"));
         AgentProcess a = ntfy.agent(setUp(lab.host("a"), "init --vip " + Router.VIP), ntfy.keys());
         AgentProcess b = ntfy.agent(join(lab.host("b"), a), "");
@@ -140,7 +140,7 @@ class AlertsTest {
     }
 
     @Test
-    void whatKeepsMessagesAwayIsToldAndTheUrlIsNot(Lab lab) {
+    void reportsDeliveryFailureWithoutUrl(Lab lab) {
         Ntfy ntfy = Ntfy.start(lab.host("ntfy"));
         AgentProcess a = ntfy.agent(setUp(lab.host("a"), "init --vip " + Router.VIP), "");
         Host second = join(lab.host("b"), a);

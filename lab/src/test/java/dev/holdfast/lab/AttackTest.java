@@ -129,12 +129,12 @@ class AttackTest {
     }
 
     @Test
-    void whateverAStrangerDoesCostsNoAdvertAndNoAgentItsPlace(Lab lab) {
+    void keepsAdvertsAndRolesUnderAllAttacks(Lab lab) {
         attack(lab, EnumSet.allOf(Attack.class), false).isAcceptable(GAP_BESIDE_OTHERS);
     }
 
     @Test
-    void onlyVrrpAndTheCollectorThatPausesItRunInRealTime(Lab lab) {
+    void onlyVrrpAndGarbageCollectorRunInRealTime(Lab lab) {
         Host a = lab.host("a");
         AgentProcess agent = AgentProcess.start(a, config(a, 200, List.of(a)));
         lab.awaitSoleHolder(a, Router.VIP, SOON);
@@ -161,7 +161,7 @@ class AttackTest {
     @Tag("attack")
     @ParameterizedTest
     @MethodSource("eachAndAll")
-    void oneAfterTheOtherAndAllTogether(Set<Attack> attacks, Lab lab) throws IOException {
+    void withstandsAttacksSinglyAndCombined(Set<Attack> attacks, Lab lab) throws IOException {
         AttackCost cost = attack(lab, attacks, true);
         String name = attacks.size() == 1 ? attacks.iterator().next().what : "all of these together";
         String table = System.getProperty("holdfast.attack.table", "");

@@ -162,7 +162,7 @@ class ContainerTest {
     }
 
     @Test
-    void itReloadsSurvivesACrashShowsAHangAndHandsOver(Lab lab) throws IOException {
+    void reloadsSurvivesCrashShowsHangAndHandsOver(Lab lab) throws IOException {
         List<Dockerd> engines = engines(lab, "a", "b");
         Dockerd a = engines.getFirst();
         Dockerd b = engines.getLast();
@@ -211,7 +211,7 @@ class ContainerTest {
     }
 
     @Test
-    void theLastOfThreeManagersHealsTheSwarmEvenIfItsAgentCrashes(Lab lab) throws IOException {
+    void lastManagerHealsSwarmEvenIfItsAgentCrashes(Lab lab) throws IOException {
         List<Dockerd> engines = engines(lab, "a", "b", "c");
         Dockerd survivor = engines.getLast();
         Swarm.ofManagers(engines);

@@ -20,7 +20,7 @@ class DataTest {
     private static final String ADVICE = "sudo holdfast pin --all";
 
     @Test
-    void aServiceWaitsForItsHostUntilAnOperatorGivesItsDataUp(Lab lab) throws Exception {
+    void serviceWaitsForItsHostUntilDataIsAbandoned(Lab lab) throws Exception {
         SwarmTrial.run("services have their volumes on the lost host", lab, Setup.of(2), trial -> {
             Dockerd survivor = trial.manager(1);
             AgentProcess agent = trial.agent(survivor);
@@ -76,7 +76,7 @@ class DataTest {
     }
 
     @Test
-    void theSurvivorsServicesStayAlthoughAWorkerCouldTakeThem(Lab lab) throws Exception {
+    void keepsSurvivorsServicesDespiteAvailableWorker(Lab lab) throws Exception {
         SwarmTrial.run(
                 "30 services have their volumes on the survivor",
                 lab,

@@ -114,12 +114,12 @@ class DebianPackageTest {
     }
 
     @Test
-    void twoPackagesOfOneImageAreTheSame() throws IOException {
+    void buildsReproduciblePackage() throws IOException {
         assertThat(build("1.0.0", "again")).hasSameBinaryContentAs(first);
     }
 
     @Test
-    void withoutAConfigurationItSaysWhatIsNextAndIsNotStartedAndAPurgeLeavesNothing(Lab lab) throws IOException {
+    void staysStoppedWithoutConfigurationAndPurgesCleanly(Lab lab) throws IOException {
         Debian debian = boot(lab.host("a"), lab);
 
         assertThat(install(debian, first)).contains("Next: sudo holdfast init\n");
@@ -142,7 +142,7 @@ class DebianPackageTest {
 
     /** Everything that the hardening drop-in could be in the way of. */
     @Test
-    void aConfiguredServiceWorksBehindItsLocks(Lab lab) throws IOException {
+    void runsConfiguredServiceWithHardening(Lab lab) throws IOException {
         Host a = lab.host("a");
         Debian debian = boot(a, lab);
         install(debian, first);
@@ -220,7 +220,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void aReloadSaysWhatIsWrongAndWhateverEndsTheAgentItComesBack(Lab lab) throws IOException {
+    void reportsFailedReloadAndRestartsAfterAnyExit(Lab lab) throws IOException {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Debian debian = boot(a, lab);
@@ -292,7 +292,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void anUpgradeKeepsTheConfigurationAndHandsTheAddressOver(Lab lab) throws IOException {
+    void upgradeKeepsConfigurationAndHandsAddressOver(Lab lab) throws IOException {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host client = lab.host("client");
@@ -328,7 +328,7 @@ class DebianPackageTest {
 
     /** Without a terminal, such a question ends the installation. */
     @Test
-    void dpkgAsksNothingAboutAConfigurationThatDiffersFromTheTemplate(Lab lab) throws IOException {
+    void dpkgDoesNotPromptForEditedConfiguration(Lab lab) throws IOException {
         Debian debian = boot(lab.host("a"), lab);
         String config = Router.of(Mode.V3_FAST, 100).holdfast(debian.host());
         debian.run("mkdir", "/etc/holdfast").orThrow();
@@ -341,7 +341,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void anUpgradeStartsADisabledAgentAgainAndNamesAStoppedOne(Lab lab) throws IOException {
+    void upgradeRestartsDisabledAgentAndReportsStoppedOne(Lab lab) throws IOException {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Debian debian = boot(a, lab);
@@ -362,7 +362,7 @@ class DebianPackageTest {
 
     /** Up to version 253, systemd needs room in /tmp for the sandbox. Debian 12 has 252. */
     @Test
-    void aFullTmpFailsTheStartAndItIsTriedAgain(Lab lab) throws IOException {
+    void retriesStartThatFailedOnFullTmp(Lab lab) throws IOException {
         Debian debian = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         install(debian, first);
         harden(debian);
@@ -383,7 +383,7 @@ class DebianPackageTest {
                 "rm /etc/holdfast/holdfast.conf",
                 FILL_TMP
             })
-    void anUpgradeLeavesTheLastHolderRunningIfNoAgentCouldStart(String damage, Lab lab) throws IOException {
+    void upgradeLeavesLastHolderRunningIfNoAgentCouldStart(String damage, Lab lab) throws IOException {
         Host a = lab.host("a");
         Debian debian = Debian.boot(a, lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         install(debian, first);
@@ -406,7 +406,7 @@ class DebianPackageTest {
 
     /** Debian 13's systemd skips the start then, as if there were no configuration. */
     @Test
-    void anUpgradeWarnsIfADropInNamesAMissingFolder(Lab lab) throws IOException {
+    void upgradeWarnsAboutMissingFolderInDropIn(Lab lab) throws IOException {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Debian debian = boot(a, lab);
@@ -424,7 +424,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void aPurgeLeavesTheFilesOfAnAgentThatRunsFromAFolder(Lab lab) throws IOException {
+    void purgeKeepsFilesOfUnpackagedAgent(Lab lab) throws IOException {
         Debian debian = boot(lab.host("a"), lab);
         install(debian, first);
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(debian.host()));
@@ -442,7 +442,7 @@ class DebianPackageTest {
 
     /** Where nobody can take over, an upgrade must not have the address wait for it. */
     @Test
-    void anUpgradeOfTheOnlyHostTakesNoLongerThanARestart(Lab lab) throws IOException {
+    void upgradesOnlyHostAsFastAsRestart(Lab lab) throws IOException {
         Host a = lab.host("a");
         Debian debian = boot(a, lab);
         install(debian, first);

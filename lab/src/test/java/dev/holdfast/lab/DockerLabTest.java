@@ -22,7 +22,7 @@ class DockerLabTest {
     @Test
     @ResourceLock("engines")
     @Tag("soak")
-    void countsForceCallsAndKeepsItsDataOverARestart(Lab lab) {
+    void countsForceCallsAndKeepsDataAcrossRestart(Lab lab) {
         Dockerd a = Dockerd.launch(lab.host("a"), lab);
         Dockerd b = Dockerd.launch(lab.host("b"), lab);
         a.awaitReady();

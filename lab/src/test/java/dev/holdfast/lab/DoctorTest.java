@@ -85,7 +85,7 @@ class DoctorTest {
     }
 
     @Test
-    void whatItPrintsMendsWhatItFinds(Lab lab) {
+    void printedRemediesFixFindings(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Path script = a.writeScript("check", "#!/bin/sh\n");
@@ -155,7 +155,7 @@ class DoctorTest {
     }
 
     @Test
-    void agentsMeasureEachDirection(Lab lab) {
+    void measuresEachDirectionBetweenAgents(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host c = lab.host("c");
@@ -236,7 +236,7 @@ class DoctorTest {
 
     /** The lab has no radio, so the commands get a /sys that says what the kernel says of a Wi-Fi card. */
     @Test
-    void initAndDoctorKnowWiFi(Lab lab) {
+    void initAndDoctorDetectWiFi(Lab lab) {
         Host a = lab.host("a");
         String holdfast = "mount -t tmpfs tmpfs /sys/class/net && mkdir -p /sys/class/net/eth0/wireless && "
                 + AgentProcess.executable();
@@ -250,7 +250,7 @@ class DoctorTest {
 
     /** Nobody names them: they are known from the adverts and from each other. */
     @Test
-    void agentsAreHeldAgainstEachOther(Lab lab) {
+    void comparesSettingsBetweenAgents(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         AgentProcess agentA = AgentProcess.start(a, config(a, 100, ""));
@@ -279,7 +279,7 @@ class DoctorTest {
     }
 
     @Test
-    void aHostThatFallsSilentIsMissedUntilItIsForgotten(Lab lab) {
+    void reportsSilentHostUntilItIsForgotten(Lab lab) {
         List<AgentProcess> agents = new ArrayList<>();
         for (String name : List.of("a", "b", "c")) {
             Host host = lab.host(name);

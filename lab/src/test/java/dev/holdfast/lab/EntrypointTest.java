@@ -22,7 +22,7 @@ class EntrypointTest {
             run  | signal TERM      | 7 | start TERM
             run  | signal HUP       | 0 | start HUP
             """)
-    void itForwardsSignalsAndRestartsOnlyACrashedAgent(
+    void forwardsSignalsAndRestartsOnlyCrashedAgent(
             String command, String firstRun, int status, String told, @TempDir Path folder) throws IOException {
         Path script = Files.writeString(folder.resolve("script"), """
                 #!/bin/sh

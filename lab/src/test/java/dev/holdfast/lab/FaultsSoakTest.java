@@ -41,7 +41,7 @@ class FaultsSoakTest {
 
     @ParameterizedTest(name = "seed {0}: {1} before {2}")
     @MethodSource("rounds")
-    void oneOwnerAndTheRightOneAfterEachOfManyFaults(long seed, Program first, Program second, Lab lab) {
+    void electsCorrectSoleHolderAfterEachOfManyFaults(long seed, Program first, Program second, Lab lab) {
         List<Fault> faults = new ArrayList<>(Arrays.stream(Fault.values())
                 .filter(fault -> fault.concerns(first, second) && fault.isPossible())
                 .toList());

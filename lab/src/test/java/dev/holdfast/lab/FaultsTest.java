@@ -37,13 +37,13 @@ class FaultsTest {
     @ParameterizedTest(name = "{0}: {1}, then {2}")
     @MethodSource("otherPairings")
     @Tag("soak")
-    void alsoWithOtherPrograms(Fault fault, Program first, Program second, Lab lab) {
-        oneOwnerAndTheRightOne(fault, first, second, lab);
+    void electsCorrectSoleHolderWithOtherImplementations(Fault fault, Program first, Program second, Lab lab) {
+        electsCorrectSoleHolder(fault, first, second, lab);
     }
 
     @ParameterizedTest(name = "{0}: {1}, then {2} in its place, and {1} again")
     @MethodSource("faults")
-    void oneOwnerAndTheRightOne(Fault fault, Program first, Program second, Lab lab) {
+    void electsCorrectSoleHolder(Fault fault, Program first, Program second, Lab lab) {
         assumeTrue(fault.isPossible(), "the package faketime is missing");
         Host a = lab.host("a");
         RouterPair routers = RouterPair.start(lab, a, first, fault.surroundings(a), second);

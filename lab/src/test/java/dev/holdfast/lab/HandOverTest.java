@@ -54,7 +54,7 @@ class HandOverTest {
 
     @ParameterizedTest(name = "{0}: by {1}, {2} follows")
     @MethodSource("handOvers")
-    void nearlyNoQuestionStaysUnanswered(Mode mode, Order order, Program successor, Lab lab) {
+    void losesAlmostNoProbes(Mode mode, Order order, Program successor, Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host client = lab.host("client");
@@ -101,7 +101,7 @@ class HandOverTest {
     }
 
     @Test
-    void withNobodyToFollowTheCommandFailsAndTheAddressStays(Lab lab) {
+    void failsAndKeepsAddressWithoutSuccessor(Lab lab) {
         Host a = lab.host("a");
         Host client = lab.host("client");
         AgentProcess master =
@@ -122,7 +122,7 @@ class HandOverTest {
     }
 
     @Test
-    void killedInTheMiddleItsAddressGoesWithItsLifetime(Lab lab) {
+    void addressExpiresIfKilledDuringHandOver(Lab lab) {
         Host a = lab.host("a");
         AgentProcess master = AgentProcess.start(a, SLOW_TO_LEAVE.holdfast(a));
         lab.awaitSoleHolder(a, Router.VIP, SOON);
@@ -137,7 +137,7 @@ class HandOverTest {
     }
 
     @Test
-    void aSecondTermDoesNotWait(Lab lab) {
+    void secondSigtermEndsWaitForSuccessor(Lab lab) {
         Host a = lab.host("a");
         AgentProcess master = AgentProcess.start(a, SLOW_TO_LEAVE.holdfast(a));
         lab.awaitSoleHolder(a, Router.VIP, SOON);

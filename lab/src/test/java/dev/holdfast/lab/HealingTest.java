@@ -37,7 +37,7 @@ class HealingTest {
     }
 
     @Test
-    void ofTwoManagersTheOneLeftIsHealedAndTheOneCutOffDoesNothingAndComesBack(Lab lab) {
+    void healsSurvivorOfTwoWhileIsolatedManagerWaitsAndRejoins(Lab lab) {
         lab.gateway();
         Host a = lab.host("a");
         Host b = lab.host("b");
@@ -126,7 +126,7 @@ class HealingTest {
 
     @Test
     @Tag("soak")
-    void ofThreeManagersTheTwoLeftElectALeaderAndNobodyForces(Lab lab) {
+    void doesNotForceWhileTwoOfThreeManagersRemain(Lab lab) {
         lab.gateway();
         List<Host> hosts = List.of(lab.host("a"), lab.host("b"), lab.host("c"));
         List<Dockerd> engines = engines(lab, hosts.toArray(Host[]::new));
@@ -184,7 +184,7 @@ class HealingTest {
 
     @Test
     @Tag("soak")
-    void aWorkerAsMasterHasTheManagerThatIsLeftHeal(Lab lab) {
+    void workerAsMasterDelegatesHealToSurvivingManager(Lab lab) {
         lab.gateway();
         List<Dockerd> engines = engines(lab, lab.host("a"), lab.host("b"), lab.host("w"));
         Dockerd left = engines.get(1);

@@ -41,7 +41,7 @@ class HistoryTest {
     }
 
     @Test
-    void allHostsTellTheSameStoryAlsoAfterAPowerLoss(Lab lab) {
+    void hostsAgreeOnHistoryAfterPowerLoss(Lab lab) {
         AgentCluster cluster = new AgentCluster();
         AgentProcess a = cluster.add(lab.host("a"), "");
         lab.awaitSoleHolder(a.host(), AgentCluster.VIP, SOON);

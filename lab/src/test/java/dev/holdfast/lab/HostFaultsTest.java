@@ -17,7 +17,7 @@ class HostFaultsTest {
     private static final Duration SOON = Duration.ofSeconds(10);
 
     @Test
-    void anInterfaceMayAppearLaterAndVanish(Lab lab) {
+    void toleratesInterfaceThatAppearsLateAndVanishes(Lab lab) {
         Host a = lab.host("a");
         AgentProcess agent = AgentProcess.start(
                 a, Router.of(Mode.V3_FAST, 200).holdfast(a).replace("interface = eth0", "interface = eth9"));
@@ -41,7 +41,7 @@ class HostFaultsTest {
     }
 
     @Test
-    void aCableThatIsPulledMovesTheAddressAndPluggedAgainGivesItBack(Lab lab) {
+    void movesAddressOnUnplugAndBackOnReplug(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         AgentProcess agentA = AgentProcess.start(a, Router.of(Mode.V3_FAST, 200).holdfast(a));
@@ -58,7 +58,7 @@ class HostFaultsTest {
     }
 
     @Test
-    void anAdministratorTakesTheInterfaceDownAndUp(Lab lab) {
+    void followsInterfaceDownAndUp(Lab lab) {
         Host a = lab.host("a");
         AgentProcess agent = AgentProcess.start(a, Router.of(Mode.V3_FAST, 200).holdfast(a));
         lab.awaitSoleHolder(a, Router.VIP, SOON);
@@ -70,7 +70,7 @@ class HostFaultsTest {
     }
 
     @Test
-    void randomAndTruncatedPacketsAreCountedAndRefused(Lab lab) {
+    void countsAndRejectsRandomAndTruncatedPackets(Lab lab) {
         Host a = lab.host("a");
         Host stranger = lab.host("stranger");
         VipWatch watch = lab.watch(Router.VIP);
@@ -117,7 +117,7 @@ class HostFaultsTest {
     }
 
     @Test
-    void withoutPrivilegesItSaysWhatItNeeds(Lab lab) {
+    void namesMissingPrivileges(Lab lab) {
         Host a = lab.host("a");
         a.write("holdfast.conf", Router.of(Mode.V3_FAST, 200).holdfast(a));
         LabProcess unprivileged = a.start(
@@ -139,7 +139,7 @@ class HostFaultsTest {
     }
 
     @Test
-    void aMissingConfigurationFileIsNamed(Lab lab) {
+    void namesMissingConfigurationFile(Lab lab) {
         Host a = lab.host("a");
         LabProcess process =
                 a.start("missing", AgentProcess.executable().toString(), "run", "-c", a.folder() + "/nowhere.conf");
@@ -148,7 +148,7 @@ class HostFaultsTest {
     }
 
     @Test
-    void aWrongConfigurationIsRefusedWithAllItsFaults(Lab lab) {
+    void rejectsInvalidConfigurationWithAllFaults(Lab lab) {
         Host a = lab.host("a");
         AgentProcess agent = AgentProcess.launch(
                 a,

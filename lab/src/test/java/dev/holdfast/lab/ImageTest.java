@@ -51,7 +51,7 @@ class ImageTest {
     }
 
     @Test
-    void thePinWatchdogGetsReadyAndEndsWithoutPins() throws Exception {
+    void pinWatchdogStartsAndExitsWithoutPins() throws Exception {
         Process watchdog = new ProcessBuilder(
                         IMAGE + "/runtime/bin/java",
                         "@" + IMAGE + "/lib/java.options",
@@ -71,7 +71,7 @@ class ImageTest {
     }
 
     @Test
-    void eachJarHasItsReasonInTheDesignAndEachReasonItsJar() throws IOException {
+    void designListsExactlyTheShippedJars() throws IOException {
         String design = Files.readString(ROOT.resolve("docs/contributing/design.md"));
         String table = design.substring(design.indexOf("| jars | why they are there |"));
         Set<String> named = table.lines()
@@ -84,7 +84,7 @@ class ImageTest {
     }
 
     @Test
-    void theNoticesNameAllThatIsNotOurs() throws IOException {
+    void noticesListAllThirdPartyCode() throws IOException {
         String notices = Files.readString(IMAGE.resolve("THIRD-PARTY-NOTICES"));
 
         assertThat(jars())
@@ -99,7 +99,7 @@ class ImageTest {
     }
 
     @Test
-    void theBillOfMaterialsListsTheSameJarsAndTellsNothingOfTheBuildMachine() throws IOException {
+    void sbomListsShippedJarsAndOmitsBuildMachine() throws IOException {
         String text = Files.readString(IMAGE.resolve("sbom.cdx.json"));
         JsonNode bill = new ObjectMapper().readTree(text);
         Set<String> listed = new TreeSet<>(Set.of("holdfast"));
@@ -115,7 +115,7 @@ class ImageTest {
 
     /** Unit tests run on a whole JDK, so only this shows a class that the image can't load. */
     @Test
-    void ourCodeUsesOnlyModulesThatTheImageCanLoad() throws IOException {
+    void usesOnlyModulesInImage() throws IOException {
         List<String> jdeps = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "jdeps").toString(),
                 "--list-deps",
@@ -140,7 +140,7 @@ class ImageTest {
 
     /** The bill has the hashes of the files that Maven downloaded. */
     @Test
-    void eachJarOfOthersHasItsPublishedHash() throws Exception {
+    void thirdPartyJarsMatchPublishedHashes() throws Exception {
         Set<String> checked = new TreeSet<>(OURS);
         for (JsonNode component : new ObjectMapper()
                 .readTree(IMAGE.resolve("sbom.cdx.json").toFile())
@@ -160,7 +160,7 @@ class ImageTest {
 
     /** Debian's Java would bring 700 MB of them. */
     @Test
-    void itHasNoFilesForDebuggers() throws IOException {
+    void containsNoDebugFiles() throws IOException {
         try (Stream<Path> files = Files.walk(IMAGE)) {
             assertThat(files).noneMatch(file -> file.toString().endsWith(".debuginfo"));
         }
@@ -168,7 +168,7 @@ class ImageTest {
 
     /** It needs parts of the JDK that nothing else does. */
     @Test
-    void aUsersLogbackXmlWorksInTheImage() throws IOException {
+    void honoursUsersLogbackXml() throws IOException {
         try (Lab lab = Lab.create("image")) {
             Host host = lab.host("node");
             Path log = host.folder().resolve("mine.log");
@@ -194,7 +194,7 @@ class ImageTest {
     }
 
     @Test
-    void aStartFindsMostOfItsClassesInTheStartCache() throws IOException {
+    void loadsMostClassesFromStartCache() throws IOException {
         try (Lab lab = Lab.create("image")) {
             Host host = lab.host("node");
             Path loaded = host.folder().resolve("loaded");
@@ -225,7 +225,7 @@ class ImageTest {
 
     /** Track scripts and hooks use {@code pgrep -f} and {@code pkill -f} with such names. */
     @Test
-    void itsCommandLineNamesNoOtherProgram() throws IOException {
+    void commandLineNamesNoOtherProgram() throws IOException {
         try (Lab lab = Lab.create("image")) {
             Host host = lab.host("node");
             AgentProcess agent =
@@ -241,7 +241,7 @@ class ImageTest {
 
     /** systemd's own judgement of the unit: 10 is a program without any lock. */
     @Test
-    void theHardenedUnitExposesLittle(@TempDir Path folder) throws IOException {
+    void hardenedUnitHasLowExposure(@TempDir Path folder) throws IOException {
         // 3.3 of 10. It needs real time, compiled code, packet sockets, control groups, and to read a Docker under
         // /home. Its scripts must see the processes of other users.
         assumeTrue(

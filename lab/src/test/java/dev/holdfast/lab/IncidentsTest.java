@@ -35,7 +35,7 @@ class IncidentsTest {
     private final AgentCluster joined = new AgentCluster();
 
     @Test
-    void aPulledCableGivesTwoMessages(Lab lab) {
+    void sendsTwoMessagesForPulledCable(Lab lab) {
         Host master = startSwarm(lab).managers().getFirst().host();
 
         master.link().unplug();
@@ -57,7 +57,7 @@ class IncidentsTest {
     }
 
     @Test
-    void aManagerInMaintenanceGivesNoMessage(Lab lab) {
+    void sendsNoMessageForManagerInMaintenance(Lab lab) {
         Dockerd engine = startSwarm(lab).managers().getFirst();
         AgentProcess agent = agents.getFirst();
 
@@ -77,7 +77,7 @@ class IncidentsTest {
     }
 
     @Test
-    void aHealIsToldInOrder(Lab lab) {
+    void reportsHealInOrder(Lab lab) {
         SwarmCluster cluster = startSwarm(lab);
         List<Dockerd> lost = cluster.managers().subList(0, 2);
         Dockerd survivor = cluster.managers().getLast();
@@ -121,7 +121,7 @@ class IncidentsTest {
     }
 
     @Test
-    void aSwitchThatWasOffGivesOneMessage(Lab lab) {
+    void sendsOneMessageAfterSwitchOutage(Lab lab) {
         List<Host> hosts = SwarmCluster.hosts(startSwarm(lab).managers());
 
         hosts.forEach(host -> host.link().cut());
@@ -164,7 +164,7 @@ class IncidentsTest {
     }
 
     @Test
-    void strayAdvertsFromManySendersGiveOneMessage(Lab lab) {
+    void sendsOneMessageForStrayAdvertsFromManySenders(Lab lab) {
         AlertReceiver.start(lab.gateway(), lab, messages::add);
         Stream.of("a", "b", "c").forEach(name -> agents.add(joined.add(lab.host(name), AlertReceiver.KEYS)));
         awaitHealthy();

@@ -39,7 +39,7 @@ class InitTest {
     }
 
     @Test
-    void besideARunningClusterItPointsToJoin(Lab lab) {
+    void suggestsJoinBesideRunningCluster(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         assertThat(init(a, Router.VIP).orThrow().out()).contains("holdfast join " + Router.VIP, "holdfast token");
@@ -56,7 +56,7 @@ class InitTest {
     }
 
     @Test
-    void itJoinsAKeepalivedWithAPassword(Lab lab) {
+    void joinsKeepalivedWithPassword(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Keepalived keepalived = Keepalived.start(a, Router.of(Mode.V2_PASS, 100).keepalived(a));
@@ -68,13 +68,13 @@ class InitTest {
     }
 
     @Test
-    void itFindsTheHolderOfAnAddressOutsideItsSubnet(Lab lab) {
+    void findsHolderOfAddressOutsideSubnet(Lab lab) {
         lab.host("a").exec("ip", "addr", "add", "10.78.0.10/32", "dev", "eth0");
         assertRefused(init(lab.host("b"), "10.78.0.10/32", "--interface", "eth0"), "address-taken");
     }
 
     @Test
-    void withoutALinkItCannotKnowWhoHasTheAddress(Lab lab) {
+    void cannotDetermineHolderWithoutLink(Lab lab) {
         Host a = lab.host("a");
         a.link().unplug();
         Await.until(
@@ -86,7 +86,7 @@ class InitTest {
     }
 
     @Test
-    void itJoinsAKeepalivedThatSendsByUnicast(Lab lab) {
+    void joinsUnicastKeepalived(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host stranger = lab.host("c");
@@ -116,7 +116,7 @@ class InitTest {
 
     @Test
     @ResourceLock("engines")
-    void itFindsTheNodesOfTheSwarm(Lab lab) {
+    void findsSwarmNodes(Lab lab) {
         Dockerd engine = Dockerd.launch(lab.host("a"), lab);
         engine.awaitReady();
         Swarm.ofManagers(List.of(engine));

@@ -104,7 +104,7 @@ class JoinTest {
     }
 
     @Test
-    void afterInitAndJoinAStrangerCannotWin(Lab lab) {
+    void strangerCannotWinAfterInitAndJoin(Lab lab) {
         AgentProcess a = init(lab.host("a"), "", lab);
         Host second = lab.host("b");
         String token = a.command("token");
@@ -131,7 +131,7 @@ class JoinTest {
 
     @Test
     @Tag("soak")
-    void hooksAreCopiedOnlyOnceTheyAreAccepted(Lab lab) {
+    void copiesHooksOnlyIfAccepted(Lab lab) {
         AgentProcess a = init(lab.host("a"), "--node a", lab);
         a.reload(a.host().read(FILE) + "holdfast.vrrp.instances.VI_1.notify.master = [/bin/true]\n");
         String token = a.command("token");
@@ -152,7 +152,7 @@ class JoinTest {
 
     @Test
     @Tag("soak")
-    void aSettingReachesAllHostsAndIsTold(Lab lab) {
+    void spreadsAndAnnouncesSetting(Lab lab) {
         List<String> messages = receiveMessages(lab);
         AgentProcess a = init(lab.host("a"), "--node a --alerts " + RECEIVER + "/hush-old", lab);
         String token = a.command("token");
@@ -190,7 +190,7 @@ class JoinTest {
 
     @Test
     @Tag("soak")
-    void maintenanceSurvivesAReloadAndARestart(Lab lab) {
+    void maintenanceSurvivesReloadAndRestart(Lab lab) {
         AgentProcess a = init(lab.host("a"), "--node a", lab);
         assertThat(a.tryCommand("maintenance", "on").err()).contains("nobody-takes-over");
         AgentProcess b = joined(lab.host("b"), Router.VIP, a.command("token"));
@@ -215,7 +215,7 @@ class JoinTest {
 
     @Test
     @Tag("soak")
-    void aNewTokenEndsPlantedMembersAndMovesNoAddress(Lab lab) {
+    void newTokenRemovesPlantedMembersAndMovesNoAddress(Lab lab) {
         Host first = lab.host("a");
         AgentProcess a = init(first, "--node a --peers " + first.address(), lab);
         String old = a.command("token");
@@ -278,7 +278,7 @@ class JoinTest {
 
     @Test
     @Tag("soak")
-    void aClonedHostIsReportedButAMovedOneIsNot(Lab lab) {
+    void reportsClonedHostButNotMovedOne(Lab lab) {
         AgentProcess a = init(lab.host("a"), "--node a", lab);
         String token = a.command("token");
         AgentProcess b = joined(lab.host("b"), a.host().address(), token);
@@ -339,7 +339,7 @@ class JoinTest {
     }
 
     @Test
-    void maintenanceWorksOnAReadOnlyDisk(Lab lab) {
+    void maintenanceWorksOnReadOnlyDisk(Lab lab) {
         Host host = lab.host("a");
         holdfast(host, "init --vip " + Router.VIP).orThrow();
         AgentProcess agent = AgentProcess.start(
@@ -361,7 +361,7 @@ class JoinTest {
     }
 
     @Test
-    void aClosedPortIsNamedAndNothingIsWritten(Lab lab) {
+    void namesClosedPortAndWritesNothing(Lab lab) {
         Host b = lab.host("b");
         Command.Output closed = join(b, lab.host("a").address(), "0".repeat(64));
         assertThat(closed.exit()).isOne();
@@ -371,7 +371,7 @@ class JoinTest {
 
     @Test
     @Tag("soak")
-    void withUnicastAHostIsAddedReinstalledAndRemovedByOneCommand(Lab lab) {
+    void addsReinstallsAndRemovesUnicastHost(Lab lab) {
         Host first = lab.host("a");
         Host third = lab.host("c");
         AgentProcess a = init(first, "--node a --nodes a,b,c,never --peers " + first.address(), lab);
@@ -418,7 +418,7 @@ class JoinTest {
     @ParameterizedTest
     @ValueSource(strings = {Router.VIP, "fd77::100/64"})
     @Tag("soak")
-    void hostsWithTheSameFileAndSecretFindEachOther(String vip, Lab lab) {
+    void hostsWithSameFileAndSecretFindEachOther(String vip, Lab lab) {
         List<Host> hosts = List.of(lab.host("a"), lab.host("b"), lab.host("c"));
         hosts.forEach(Router::giveIpv6);
         holdfast(hosts.getFirst(), "init --nodes a,b,c --vip " + vip).orThrow();
@@ -430,7 +430,7 @@ class JoinTest {
 
     @Test
     @Tag("soak")
-    void hostsThatEachRanInitBecomeOneClusterByJoin(Lab lab) {
+    void mergesSeparatelyInitializedHosts(Lab lab) {
         Host second = lab.host("b");
         holdfast(second, "init --node b --nodes b=90 --vip " + Router.VIP).orThrow();
         AgentProcess a = init(lab.host("a"), "--node a", lab);
@@ -444,7 +444,7 @@ class JoinTest {
 
     @Test
     @Tag("soak")
-    void hostsComeFromKeepalivedOneByOneAndEndSignedThoughAClockIsWrong(Lab lab) {
+    void migratesFromKeepalivedAndSignsDespiteWrongClock(Lab lab) {
         Host first = lab.host("a");
         Host second = lab.host("b");
         Host third = lab.host("c");
@@ -483,7 +483,7 @@ class JoinTest {
 
     @Test
     @Tag("soak")
-    void aHostThatLostItsStateSignsAgainAndFindsItsCluster(Lab lab) {
+    void signsAndFindsClusterAfterStateLoss(Lab lab) {
         Host first = lab.host("a");
         Host second = lab.host("b");
         AgentProcess a = AgentProcess.start(first, imported(first, 150));

@@ -35,7 +35,7 @@ class LabTest {
     }
 
     @Test
-    void measuresATakeOverAndAGiveBack(Lab lab) {
+    void measuresTakeOverAndGiveBack(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host client = lab.host("client");
@@ -122,7 +122,7 @@ class LabTest {
     }
 
     @Test
-    void removesWhatADeadLabLeftAndNothingOfALivingOne(Lab living) throws IOException {
+    void removesLeftoversOfDeadLabsOnly(Lab living) throws IOException {
         Host host = living.host("a");
         Path dead = Files.createDirectory(living.folder().resolveSibling("holdfast-lab-dead" + living.id()));
         // A process id that lives, with a start time that is not its own: the id was used again.
@@ -133,7 +133,7 @@ class LabTest {
     }
 
     @Test
-    void tellsASilentCutFromALoudOne(Lab lab) {
+    void distinguishesSilentCutFromCarrierLoss(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         assertThat(a.succeeds("ping", "-c1", "-W1", b.address())).isTrue();
@@ -150,7 +150,7 @@ class LabTest {
     }
 
     @Test
-    void saysWhatItWaitedFor() {
+    void namesAwaitedConditionOnTimeout() {
         assertThatThrownBy(() -> Await.until("the end of time", Duration.ofMillis(20), () -> false))
                 .isInstanceOf(LabException.class)
                 .hasMessageContaining("waited 20 ms in vain for the end of time");

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class LoadBalancerAfterForceTest {
 
     @Test
-    void theEngineIsRestartedRightAfterTheForce(Lab lab) throws Exception {
+    void restartsDockerRightAfterForce(Lab lab) throws Exception {
         SwarmTrial.run("a force with an ingress port", lab, Setup.of(2).withWorkers(1), trial -> {
             Dockerd survivor = trial.manager(1);
 
@@ -54,7 +54,7 @@ class LoadBalancerAfterForceTest {
 
     @Test
     @Tag("soak")
-    void withoutARestartCommandTheFaultIsToldAndCuredWhenThereIsOne(Lab lab) throws Exception {
+    void reportsFaultUntilRestartCommandIsConfigured(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a force with an ingress port and no restart command",
                 lab,
@@ -77,7 +77,7 @@ class LoadBalancerAfterForceTest {
 
     @Test
     @Tag("soak")
-    void managersThatReturnDuringTheRestartJoinAgain(Lab lab) throws Exception {
+    void managersThatReturnDuringRestartRejoin(Lab lab) throws Exception {
         SwarmTrial.run(
                 "managers return while the healed engine restarts",
                 lab,
@@ -105,7 +105,7 @@ class LoadBalancerAfterForceTest {
 
     @Test
     @Tag("soak")
-    void anAgentThatIsKilledDuringTheRestartNeitherForcesNorRestartsAgain(Lab lab) throws Exception {
+    void agentKilledDuringRestartRepeatsNeitherForceNorRestart(Lab lab) throws Exception {
         SwarmTrial.run(
                 "agent killed while the healed engine restarts",
                 lab,
@@ -133,7 +133,7 @@ class LoadBalancerAfterForceTest {
 
     @Test
     @Tag("soak")
-    void aCommandThatFailsLeavesTheSwarmHealedAndTheFaultIsTold(Lab lab) throws Exception {
+    void reportsFailedRestartAndKeepsSwarmHealed(Lab lab) throws Exception {
         SwarmTrial.run("the restart after a force fails", lab, Setup.of(2).withWorkers(1), trial -> {
             Dockerd survivor = trial.manager(1);
             trial.configure(survivor, "heal.restart-engine = [\"/bin/false\"]");
@@ -148,7 +148,7 @@ class LoadBalancerAfterForceTest {
     /** An engine has one second to leave the gossip. If it is too slow, the old gossip keeps port 7946, and no new one can start. */
     @Test
     @Tag("soak")
-    void anEngineThatIsTooSlowToLeaveTheGossipIsHealedOnlyWithGossip(Lab lab) throws Exception {
+    void restoresGossipIfDockerLeavesItTooSlowly(Lab lab) throws Exception {
         SwarmTrial.run(
                 "the engine is too slow to leave the gossip in a force",
                 lab,

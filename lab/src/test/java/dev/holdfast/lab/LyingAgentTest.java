@@ -36,7 +36,7 @@ class LyingAgentTest {
     }
 
     @Test
-    void aLiarStopsNothingAndIsNamedUntilItIsShutOut(Lab lab) {
+    void lyingAgentBlocksNothingAndIsReportedUntilShutOut(Lab lab) {
         SwarmCluster cluster = SwarmCluster.start(lab, 3, 1);
         List<Dockerd> managers = cluster.managers();
         List<Dockerd> lost = managers.subList(0, 2);

@@ -27,7 +27,7 @@ class ManyAgentsTest {
     private static final Duration MEASURED = Duration.ofSeconds(30);
 
     @Test
-    void thePageAndStatusShowAllOfThem(Lab lab) {
+    void pageAndStatusShowAllAgents(Lab lab) {
         List<AgentProcess> agents = new ArrayList<>();
         for (int count : List.of(3, AGENTS)) {
             while (agents.size() < count) {

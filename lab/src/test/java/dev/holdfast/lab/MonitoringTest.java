@@ -35,7 +35,7 @@ class MonitoringTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 
     @Test
-    void theRulesAndTheirOwnTestsHold() throws IOException {
+    void alertRulesPassTheirUnitTests() throws IOException {
         assertThat(promtool("check", "rules", RULES.toString())).contains("SUCCESS");
         assertThat(promtool("test", "rules", RULE_TESTS.toString())).contains("SUCCESS");
         String tests = Files.readString(RULE_TESTS);
@@ -45,7 +45,7 @@ class MonitoringTest {
     }
 
     @Test
-    void everyFindingRaisesAnAlertOfItsSeverity(@TempDir Path folder) throws IOException {
+    void everyFindingRaisesAlertOfItsSeverity(@TempDir Path folder) throws IOException {
         String tests = Stream.of(FindingCode.values())
                 .filter(code -> code.scope() != FindingCode.Scope.DOCTOR)
                 .map(code -> """
@@ -102,7 +102,7 @@ class MonitoringTest {
     }
 
     @Test
-    void alertsFireAndClearAndEveryQueryOfTheDashboardFindsData(Lab lab) throws IOException {
+    void alertsFireAndClearAndDashboardQueriesFindData(Lab lab) throws IOException {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host monitor = lab.host("monitor");

@@ -32,7 +32,7 @@ class OperatorTest {
 
     @Test
     @Tag("soak")
-    void anOrderHealsWhatThePolicyOnlyWatches(Lab lab) {
+    void healsOnRequestUnderObservePolicy(Lab lab) {
         lab.gateway();
         Host a = lab.host("a");
         Host b = lab.host("b");
@@ -85,7 +85,7 @@ class OperatorTest {
     }
 
     @Test
-    void theAddressLeavesADrainedHostAndALostQuorumIsHealedAllTheSame(Lab lab) {
+    void movesAddressOffDrainedHostAndStillHeals(Lab lab) {
         lab.gateway();
         Host a = lab.host("a");
         Host b = lab.host("b");
@@ -120,7 +120,7 @@ class OperatorTest {
 
     @Test
     @Tag("soak")
-    void aForceByHandIsNoticedAlsoByTheHostThatReturns(Lab lab) {
+    void returningHostAlsoDetectsManualForce(Lab lab) {
         lab.gateway();
         Host a = lab.host("a");
         Host b = lab.host("b");

@@ -20,7 +20,7 @@ class OverruledQuorumSoakTest {
     private static final String KEPT = "state/kept-specs.json";
 
     @Test
-    void whatDockerDropsIsNamedOnEveryHostAndKept(Lab lab) throws Exception {
+    void keepsDroppedChangesAndReportsThemOnEveryHost(Lab lab) throws Exception {
         SwarmTrial.run("a living quorum is overruled, and its changes are kept", lab, SwarmTrial.Setup.of(3), trial -> {
             Dockerd forcing = trial.manager(1);
             Dockerd tool = trial.manager(2);

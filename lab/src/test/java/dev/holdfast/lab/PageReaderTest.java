@@ -22,7 +22,7 @@ class PageReaderTest {
         "..xx, 2, 2",
         "...., 3, 3",
     })
-    void aGapReachesFromTheLastPageToTheNext(String readings, int inAll, int longest) {
+    void measuresGapBetweenConsecutivePages(String readings, int inAll, int longest) {
         Outage outage = Outage.of(IntStream.range(0, readings.length())
                 .mapToObj(i -> new Reading(Instant.ofEpochSecond(i), readings.charAt(i) == 'x'))
                 .toList());

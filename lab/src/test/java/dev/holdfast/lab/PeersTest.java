@@ -71,7 +71,7 @@ class PeersTest {
     }
 
     @Test
-    void whoHasTheSecretIsHeardAndNobodyElse(Lab lab) {
+    void acceptsOnlyPeersWithSecret(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host c = lab.host("c");
@@ -114,7 +114,7 @@ class PeersTest {
     }
 
     @Test
-    void theSecretIsReplacedInThreeRounds(Lab lab) {
+    void replacesSecretInThreeRounds(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         List<Host> all = List.of(a, b);

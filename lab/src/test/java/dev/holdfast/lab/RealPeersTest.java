@@ -53,8 +53,8 @@ class RealPeersTest {
     @ParameterizedTest(name = "{0}: {1}, then {2}")
     @MethodSource("morePairs")
     @Tag("soak")
-    void alsoInTheOtherModes(Mode mode, Program first, Program second, Lab lab) {
-        theBackupTakesOverAndGivesBack(mode, first, second, lab);
+    void backupTakesOverAndGivesBackInOtherModes(Mode mode, Program first, Program second, Lab lab) {
+        backupTakesOverAndGivesBack(mode, first, second, lab);
     }
 
     private static void addBothWays(List<Arguments> pairs, Mode mode, Program other) {
@@ -64,7 +64,7 @@ class RealPeersTest {
 
     @ParameterizedTest(name = "{0}: {1} is MASTER, ends and is killed, {2} takes over and gives back")
     @MethodSource("pairs")
-    void theBackupTakesOverAndGivesBack(Mode mode, Program first, Program second, Lab lab) {
+    void backupTakesOverAndGivesBack(Mode mode, Program first, Program second, Lab lab) {
         Segment segment = new Segment(lab, mode, first, second);
         Peer master = segment.peers.get(0);
         Peer backup = segment.peers.get(1);
@@ -100,13 +100,13 @@ class RealPeersTest {
     @Tag("soak")
     @ParameterizedTest(name = "{0}: {1}, {2} and {3} on one segment")
     @MethodSource("otherOrders")
-    void ofThreeInAnyOrderOneHoldsTheAddress(Mode mode, Program first, Program second, Program third, Lab lab) {
-        ofThreeMixedOneHoldsTheAddressAfterEachKillAndReturn(mode, first, second, third, lab);
+    void electsOneOfThreeInAnyOrder(Mode mode, Program first, Program second, Program third, Lab lab) {
+        electsOneOfThreeMixedRoutersAfterEachKillAndReturn(mode, first, second, third, lab);
     }
 
     @ParameterizedTest(name = "{0}: {1}, {2} and {3} on one segment")
     @CsvSource("V3_FAST, HOLDFAST, KEEPALIVED, FRR")
-    void ofThreeMixedOneHoldsTheAddressAfterEachKillAndReturn(
+    void electsOneOfThreeMixedRoutersAfterEachKillAndReturn(
             Mode mode, Program first, Program second, Program third, Lab lab) {
         Segment segment = new Segment(lab, mode, first, second, third);
         Peer a = segment.peers.get(0);
@@ -132,7 +132,7 @@ class RealPeersTest {
     }
 
     @Test
-    void anFrrThatIsKilledAnswersOnAndHoldfastSaysWhereTheAddressIsToo(Lab lab) {
+    void reportsConflictWithAddressLeftByKilledFrr(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Frr.VirtualRouter preferred = Router.of(Mode.V3_FAST, 200).frr();
@@ -152,7 +152,7 @@ class RealPeersTest {
     }
 
     @Test
-    void frrRefusesAPassword(Lab lab) {
+    void frrRejectsPassword(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         AgentProcess.start(a, Router.of(Mode.V2_PASS, 200).holdfast(a));

@@ -112,7 +112,7 @@ class ReleaseTest {
 
     /** On Debian 13 and 12. */
     @Test
-    void threeHostsInstallShareAnAddressAndKeepItThroughAnUpgrade(Lab lab) {
+    void threeHostsInstallAndKeepAddressThroughUpgrade(Lab lab) {
         serve(lab);
         List<Debian> hosts = List.of(
                 Debian.boot(lab.host("a"), lab, DebianRoot.of("trixie")),
@@ -176,7 +176,7 @@ class ReleaseTest {
             named = "java.vendor",
             matches = ".*Adoptium.*",
             disabledReason = "other Javas need a newer C library")
-    void onDebian11(Lab lab) {
+    void installsOnDebian11(Lab lab) {
         serve(lab);
         installUpgradeAndRemove(
                 lab, Debian.boot(lab.host("a"), lab, DebianRoot.of("bullseye")), "apt-get purge -y holdfast");
@@ -184,7 +184,7 @@ class ReleaseTest {
 
     /** Debian has dnf too. Its RPM database is empty, so an empty package stands in for the base system. */
     @Test
-    void withDnf(Lab lab) {
+    void installsWithDnf(Lab lab) {
         serve(lab);
         Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         shell("""
@@ -206,7 +206,7 @@ class ReleaseTest {
     }
 
     @Test
-    void aFailedRpmUpgradeStartsTheOldAgentAgain(Lab lab) {
+    void failedRpmUpgradeRestartsOldAgent(Lab lab) {
         serve(lab);
         Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         Host other = lab.host("b");
@@ -228,7 +228,7 @@ class ReleaseTest {
     }
 
     @Test
-    void withoutAPackageManager(Lab lab) {
+    void installsWithoutPackageManager(Lab lab) {
         serve(lab);
         Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         on(host, "rm /usr/bin/apt-get /usr/bin/dnf");

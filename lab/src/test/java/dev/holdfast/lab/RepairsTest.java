@@ -22,7 +22,7 @@ class RepairsTest {
     /** The worker knew only the lost manager when it started, and looks for gossip nowhere else. */
     @Test
     @Tag("soak")
-    void aWorkerThatNeverKnewTheSurvivorIsDrainedAndRestarted(Lab lab) throws Exception {
+    void drainsAndRestartsWorkerThatNeverKnewSurvivor(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a worker never knew the survivor",
                 lab,
@@ -63,7 +63,7 @@ class RepairsTest {
     /** Two lost hosts return while the one that healed is off. Raft merges when it is back, but the engines' gossip does not. */
     @Test
     @Tag("soak")
-    void aSplitOverlayNetworkIsJoinedByARestart(Lab lab) throws Exception {
+    void joinsSplitOverlayNetworkByRestart(Lab lab) throws Exception {
         SwarmTrial.run(
                 "the overlay network splits after a power cycle",
                 lab,
@@ -98,7 +98,7 @@ class RepairsTest {
     }
 
     @Test
-    void aVxlanLinkThatTheEngineLeftBehindIsRemovedAndNoOther(Lab lab) throws Exception {
+    void removesOnlyLeftoverVxlanLink(Lab lab) throws Exception {
         SwarmTrial.run("an engine leaves a VXLAN link behind", lab, Setup.of(1).withClient(), trial -> {
             Dockerd engine = trial.manager(1);
             Host host = engine.host();
@@ -128,7 +128,7 @@ class RepairsTest {
     /** The worker answers, but only a leader can start its task again. */
     @Test
     @Tag("soak")
-    void aTaskThatCrashesOnAnotherHostEndsThePatience(Lab lab) throws Exception {
+    void taskCrashOnOtherHostEndsPatience(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a task crashes without a leader",
                 lab,
@@ -171,7 +171,7 @@ class RepairsTest {
 
     @Test
     @Tag("soak")
-    void aServiceThatSwarmDoesNotRestartAfterAForceIsStartedAgain(Lab lab) throws Exception {
+    void startsServiceThatSwarmLeftStoppedAfterForce(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a force stops a task that has no restart left",
                 lab,
@@ -195,7 +195,7 @@ class RepairsTest {
 
     @Test
     @Tag("soak")
-    void aGatewayWithProxyArpDoesNotKeepDeadManagersAlive(Lab lab) throws Exception {
+    void proxyArpDoesNotKeepDeadManagersAlive(Lab lab) throws Exception {
         SwarmTrial.run(
                 "the gateway answers ARP for dead hosts", lab, Setup.of(2).withClient(), trial -> {
                     Host gateway = trial.cluster().gateway();
@@ -207,7 +207,7 @@ class RepairsTest {
 
     @Test
     @Tag("soak")
-    void aStandaloneContainerIsBackOnItsOverlayNetworkAfterAHeal(Lab lab) throws Exception {
+    void reattachesStandaloneContainerAfterHeal(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a force cuts a standalone container off its overlay network",
                 lab,
@@ -260,7 +260,7 @@ class RepairsTest {
     /** Docker tries once to start a container, and cannot attach it to an overlay network without a leader. */
     @Test
     @Tag("soak")
-    void overlayContainersStartAfterAPowerCutUnlessAPersonStoppedThem(Lab lab) throws Exception {
+    void startsOverlayContainersAfterPowerCutUnlessStoppedByUser(Lab lab) throws Exception {
         SwarmTrial.run("overlay containers after a power cut", lab, Setup.of(2).withWorkers(1), trial -> {
             List<Dockerd> early =
                     List.of(trial.manager(1), trial.cluster().workers().getFirst());

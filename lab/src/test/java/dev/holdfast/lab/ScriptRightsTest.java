@@ -164,7 +164,7 @@ class ScriptRightsTest {
             """.formatted(Router.VIP);
 
     @Test
-    void checksAndHooksDoWhatTheyDidUnderKeepalived(Lab lab, @TempDir Path folder) throws IOException {
+    void checksAndHooksHaveSameRightsAsUnderKeepalived(Lab lab, @TempDir Path folder) throws IOException {
         List<String> theirs = results(boot(lab, "a", "keepalived"), "keepalived");
 
         Debian debian = boot(lab, "b", "holdfast");

@@ -56,7 +56,7 @@ class SeedConfigurationsTest {
     }
 
     @Test
-    void minimal(Lab lab) throws IOException {
+    void runsMinimalConfiguration(Lab lab) throws IOException {
         String text = seed("minimal.conf");
         UnaryOperator<String> second = replacing("state MASTER", "state BACKUP", "priority 100", "priority 90");
         AgentProcess a = AgentProcess.startWithKeepalivedConf(lab.host("a", "eth0", "172.26.100.11/20"), text);
@@ -66,7 +66,7 @@ class SeedConfigurationsTest {
     }
 
     @Test
-    void productionWithANotifyScript(Lab lab) throws IOException {
+    void runsProductionConfigurationWithNotifyScript(Lab lab) throws IOException {
         String text = seed("production.conf");
         List<AgentProcess> agents = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
@@ -91,7 +91,7 @@ class SeedConfigurationsTest {
     }
 
     @Test
-    void dockerIngressOnThreeNodes(Lab lab) throws IOException {
+    void runsDockerIngressOnThreeNodes(Lab lab) throws IOException {
         AgentProcess a = AgentProcess.startWithKeepalivedConf(
                 lab.host("cube01", "eth0", "10.0.0.60/24"), seed("docker-ingress-master.conf"));
         String backup = seed("docker-ingress-backup.conf");
@@ -103,7 +103,7 @@ class SeedConfigurationsTest {
     }
 
     @Test
-    void postgresByUnicastWithAnAddressOwner(Lab lab) throws IOException {
+    void runsUnicastPostgresWithAddressOwner(Lab lab) throws IOException {
         AgentProcess a = AgentProcess.startWithKeepalivedConf(
                 lab.host("pg1", "ens18", "10.0.1.62/8"), seed("postgres-master.conf"));
         String backup = seed("postgres-backup.conf");
@@ -119,7 +119,7 @@ class SeedConfigurationsTest {
     }
 
     @Test
-    void postgresAsPublishedHandsOverFromUnicastToMulticast(Lab lab) throws IOException {
+    void publishedPostgresHandsOverFromUnicastToMulticast(Lab lab) throws IOException {
         AgentProcess a = AgentProcess.startWithKeepalivedConf(
                 lab.host("pg1", "ens18", "10.0.1.62/8"), seed("postgres-master.conf"));
         String published = replacing(
@@ -133,7 +133,7 @@ class SeedConfigurationsTest {
 
     @Test
     @Tag("soak")
-    void afterASplitTheCloudHookOfTheMasterRunsLast(Lab lab) throws IOException {
+    void runsMastersCloudHookLastAfterSplit(Lab lab) throws IOException {
         List<Host> hosts =
                 List.of(lab.host("a", "eth0", "172.26.100.11/20"), lab.host("b", "eth0", "172.26.100.12/20"));
         Host winner = hosts.getFirst();
@@ -153,7 +153,7 @@ class SeedConfigurationsTest {
     }
 
     @Test
-    void theClusterWhoseAddressIsNotAdvertised(Lab lab) throws IOException {
+    void runsClusterWithUnadvertisedAddress(Lab lab) throws IOException {
         String text = seed("cluster.conf");
         List<AgentProcess> agents = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
@@ -175,7 +175,7 @@ class SeedConfigurationsTest {
     }
 
     @Test
-    void theServerCenterWhoseScriptDecides(Lab lab) throws IOException {
+    void runsServerCenterWithDecidingScript(Lab lab) throws IOException {
         String text = seed("server-center.conf");
         String[] addresses = {"10.0.0.246", "10.0.1.4", "10.0.1.51"};
         List<AgentProcess> agents = new ArrayList<>();

@@ -23,7 +23,7 @@ class ServiceAddressTest {
     private static final Duration WATCH = Duration.ofSeconds(20);
 
     @Test
-    void dnsmasqHasItsAddressWithoutASwarm(Lab lab) {
+    void dnsmasqGetsAddressWithoutSwarm(Lab lab) {
         Host client = lab.gateway();
         Dockerd a = Dockerd.launch(lab.host("a"), lab);
         Dockerd b = Dockerd.launch(lab.host("b"), lab);
@@ -60,7 +60,7 @@ class ServiceAddressTest {
     @ParameterizedTest
     @ValueSource(strings = {ADDRESS, VIP})
     @Tag("soak")
-    void aContainerThatIsPausedSickOrBeingStoppedLosesTheAddress(String address, Lab lab) {
+    void pausedUnhealthyOrStoppingContainerLosesAddress(String address, Lab lab) {
         Dockerd a = Dockerd.launch(lab.host("a"), lab);
         Dockerd b = Dockerd.launch(lab.host("b"), lab);
         AgentCluster joined = new AgentCluster();
@@ -128,7 +128,7 @@ class ServiceAddressTest {
 
     @Test
     @Tag("soak")
-    void nginxKeepsItsClientsAndItsAddress(Lab lab) throws Exception {
+    void nginxKeepsClientsAndAddress(Lab lab) throws Exception {
         NginxSite site = new NginxSite(lab);
         List<AgentProcess> agents = site.startAgents();
         Dockerd manager = site.engines().getFirst();
@@ -181,7 +181,7 @@ class ServiceAddressTest {
 
     @Test
     @Tag("soak")
-    void theAddressLeavesAHostWhosePortOnlyItselfCanReach(Lab lab) {
+    void leavesHostWhosePortIsReachableOnlyLocally(Lab lab) {
         SwarmCluster cluster = SwarmCluster.start(lab, 1, 1);
         Dockerd manager = cluster.managers().getFirst();
         Host worker = cluster.workers().getFirst().host();

@@ -58,7 +58,7 @@ class ServicesRecoverSoakTest {
 
     @ParameterizedTest(name = "Swarm {0}")
     @MethodSource("swarms")
-    void everyNameAndPortAnswersWithinAMinute(int swarm, Lab lab) throws Exception {
+    void allNamesAndPortsAnswerWithinOneMinute(int swarm, Lab lab) throws Exception {
         SwarmTrial.run("names and ports after each event", lab, Setup.of(3).withClient(), trial -> {
             List<String> late = new ArrayList<>();
             for (int i = swarm; i < EVENTS; i += SWARMS) {

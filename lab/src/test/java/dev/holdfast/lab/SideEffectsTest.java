@@ -40,7 +40,7 @@ class SideEffectsTest {
     @Tag("soak")
     @ParameterizedTest
     @CsvSource({"V3_FAST, false", "V2_UNICAST, false", "V2_MULTICAST, true"})
-    void natOfAdverts(Mode mode, boolean signed, Lab lab) {
+    void detectsAndFixesNatOfAdverts(Mode mode, boolean signed, Lab lab) {
         String key = signed ? "authentication.keys.1.secret = " + "k".repeat(32) : "";
         Host a = lab.host("a");
         Host b = lab.host("b");
@@ -62,7 +62,7 @@ class SideEffectsTest {
     }
 
     @Test
-    void theVirtualAddressAsSource(Lab lab) {
+    void detectsAndFixesVirtualAddressAsSource(Lab lab) {
         Host a = lab.host("a");
         String config = Router.tolerant(Mode.V3_FAST, 100).holdfast(a);
         AgentProcess.start(a, config);
@@ -82,7 +82,7 @@ class SideEffectsTest {
     }
 
     @Test
-    void theLifetimeOfAGatewaysOnlyAddress(Lab lab) {
+    void warnsAboutLifetimeOfGatewaysOnlyAddress(Lab lab) {
         Host a = lab.host("a");
         Router router = Router.of(Mode.V3_IPV6, 100);
         String code = "vip-lifetime-advertised";

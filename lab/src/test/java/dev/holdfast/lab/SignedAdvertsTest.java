@@ -42,7 +42,7 @@ class SignedAdvertsTest {
     }
 
     @Test
-    void strangersAndForgersTakeNothing(Lab lab) {
+    void strangersAndForgersCannotTakeAddress(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         AgentProcess master = agent(a, Mode.V3_FAST, 200, key(1, ONE));
@@ -72,7 +72,7 @@ class SignedAdvertsTest {
     }
 
     @Test
-    void aSecretIsIntroducedAndReplacedWithoutAnyTransition(Lab lab) {
+    void introducesAndReplacesSecretWithoutTransition(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         AgentProcess master = agent(a, Mode.V3_FAST, 200, "type = none");
@@ -102,7 +102,7 @@ class SignedAdvertsTest {
 
     /** A Raspberry Pi has no clock that runs while it is off: until NTP has answered, it lives in the past. */
     @Test
-    void aHostThatLivesInThePastIsNoSecondMaster(Lab lab) {
+    void hostWithLateClockDoesNotBecomeSecondMaster(Lab lab) {
         assumeTrue(FakeClock.library().isPresent(), "the package faketime is missing");
         Host a = lab.host("a");
         Host b = lab.host("b");
@@ -142,7 +142,7 @@ class SignedAdvertsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"V2_MULTICAST", "V2_UNICAST", "V3_FAST"})
-    void keepalivedUnderstandsTheTrailersAndIsUnderstood(Mode mode, Lab lab) {
+    void exchangesSignedAdvertsWithKeepalived(Mode mode, Lab lab) {
         assumeTrue(keepalivedSigns(), "only keepalived 2.4.2 and later can sign, this is " + Keepalived.version());
         Host a = lab.host("a");
         Host b = lab.host("b");

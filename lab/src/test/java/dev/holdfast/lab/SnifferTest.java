@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 /** Lines as tcpdump 4.99 prints them. */
 class SnifferTest {
     @Test
-    void readsAnAdvert() {
+    void readsAdvert() {
         assertThat(Sniffer.advert("2026-11-20 21:52:14.143950 6a:00:00:00:00:01 > 01:00:5e:00:00:12, ethertype IPv4"
                         + " (0x0800), length 54: 10.77.0.11 > 224.0.0.18: VRRPv2, Advertisement, vrid 51, prio 100,"
                         + " authtype simple, intvl 1s, length 20"))
@@ -23,7 +23,7 @@ class SnifferTest {
     }
 
     @Test
-    void readsTimesToTheNanosecond() {
+    void readsNanosecondTimestamps() {
         assertThat(Sniffer.arp("2026-11-20 21:52:14.143950123 6a:00:00:00:00:01 > ff:ff:ff:ff:ff:ff, ethertype ARP"
                         + " (0x0806), length 42: Reply 10.77.0.100 is-at 6a:00:00:00:00:01, length 28"))
                 .hasValueSatisfying(
@@ -45,7 +45,7 @@ class SnifferTest {
     }
 
     @Test
-    void ignoresEverythingElse() {
+    void ignoresOtherPackets() {
         assertThat(Sniffer.advert("tcpdump: listening on br0, link-type EN10MB (Ethernet)"))
                 .isEmpty();
         assertThat(Sniffer.arp("")).isEmpty();

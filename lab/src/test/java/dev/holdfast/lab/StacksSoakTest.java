@@ -18,7 +18,7 @@ class StacksSoakTest {
     private static final Setup SETUP = Setup.of(2).withWorkers(1);
 
     @Test
-    void ordinaryStacksAreHealed(Lab lab) throws Exception {
+    void healsOrdinaryStacks(Lab lab) throws Exception {
         SwarmTrial.run("ordinary stack files", lab, SETUP, trial -> {
             Dockerd healer = trial.manager(1);
             Dockerd worker = trial.cluster().workers().getFirst();
@@ -58,7 +58,7 @@ class StacksSoakTest {
     }
 
     @RepeatedTest(10)
-    void pinsWinAgainstStartFirstAndAShortRestartDelay(Lab lab) throws Exception {
+    void pinsHoldDespiteStartFirstAndShortRestartDelay(Lab lab) throws Exception {
         SwarmTrial.run("start-first and a short restart delay", lab, SETUP, trial -> {
             List<String> stacks = List.of("nodelay", "startfirst");
             prepare(trial);
@@ -69,7 +69,7 @@ class StacksSoakTest {
     }
 
     @Test
-    void replicasWithTheirOwnDataBlockTheHeal(Lab lab) throws Exception {
+    void replicasWithOwnDataBlockHeal(Lab lab) throws Exception {
         SwarmTrial.run("replicas with their own data", lab, SETUP, trial -> {
             AgentProcess agent = trial.agent(trial.manager(1));
             prepare(trial);

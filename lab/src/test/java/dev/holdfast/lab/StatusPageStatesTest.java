@@ -78,7 +78,7 @@ class StatusPageStatesTest {
     }
 
     @Test
-    void tellsEachStateInPlainWordsAtAnyWidth(@TempDir Path folder) throws Exception {
+    void rendersEachStateAtAnyWidth(@TempDir Path folder) throws Exception {
         assumeTrue(Browser.isInstalled(), "there is no Chromium here");
         Config states = ConfigFactory.parseResources(getClass(), "page-states.conf")
                 .resolve()

@@ -31,7 +31,7 @@ class StatusPageTest {
     /** Whoever looks at the address that moves has a stream to the host that is gone, and nobody tells the browser so. */
     @ParameterizedTest
     @EnumSource(names = {"V2_MULTICAST", "V3_FAST"})
-    void throughTheVirtualAddressItIsLiveAgainTwoSecondsAfterTheTakeOver(Mode mode, Lab lab) throws Exception {
+    void reconnectsThroughVirtualAddressWithinTwoSeconds(Mode mode, Lab lab) throws Exception {
         assumeTrue(Browser.isInstalled(), "there is no Chromium here");
         Host a = lab.host("a");
         Host b = lab.host("b");
@@ -57,7 +57,7 @@ class StatusPageTest {
     }
 
     @Test
-    void showsAFailOverLiveFromAnyHostAndTakesNamesForText(Lab lab) throws Exception {
+    void showsFailoverLiveFromAnyHostAndEscapesNames(Lab lab) throws Exception {
         assumeTrue(Browser.isInstalled(), "there is no Chromium here");
         Host a = lab.host("a");
         Host b = lab.host("b");

@@ -48,14 +48,14 @@ class SwarmMatrixSoakTest {
 
     @ParameterizedTest(name = "{0}, {1} managers")
     @MethodSource("leaderLosses")
-    void theOthersElectAndNobodyForces(LeaderLoss loss, int managers, Lab lab) throws Exception {
+    void doesNotForceWhileOthersCanElect(LeaderLoss loss, int managers, Lab lab) throws Exception {
         run(loss.text, lab, Setup.of(managers).withWorkers(1), loss);
     }
 
     @ParameterizedTest(name = "{0}")
     @EnumSource(LeaderLoss.class)
     @Order(1)
-    void twentyLeadersAreLostAndNobodyForces(LeaderLoss loss, Lab lab) throws Exception {
+    void doesNotForceAfterTwentyLeaderLosses(LeaderLoss loss, Lab lab) throws Exception {
         run(loss.text + ", " + LEADER_LOSSES + " times", lab, Setup.of(3), trial -> {
             for (int i = 0; i < LEADER_LOSSES; i++) {
                 loss.inject(trial);
@@ -70,13 +70,13 @@ class SwarmMatrixSoakTest {
 
     @ParameterizedTest(name = "back {0}, {1} managers")
     @MethodSource("quorumLosses")
-    void aLostQuorumIsHealedOnceAndAllComeBack(QuorumLoss back, int managers, Lab lab) throws Exception {
+    void healsLostQuorumOnceAndRejoinsAll(QuorumLoss back, int managers, Lab lab) throws Exception {
         run("quorum lost, hosts return " + back.text, lab, Setup.of(managers).withWorkers(1), back);
     }
 
     /** m2 joined through m1. If it returns first, it fails to join again, and its engine says "error" from then on. */
     @Test
-    void aManagerThatReturnedWithAnErrorHealsTheNextLoss(Lab lab) throws Exception {
+    void managerThatReturnedWithErrorHealsNextLoss(Lab lab) throws Exception {
         run("quorum lost twice, the second survivor reports an old error", lab, Setup.of(3), trial -> {
             Dockerd second = trial.manager(2);
             Supplier<String> state =
@@ -96,7 +96,7 @@ class SwarmMatrixSoakTest {
 
     /** As above, but m1 stays away. A broken node leaves without stopping its tasks. */
     @Test
-    void aManagerThatKeepsAskingADeadOneRejoins(Lab lab) throws Exception {
+    void rejoinsManagerStuckOnDeadPeer(Lab lab) throws Exception {
         run("quorum lost, a manager returns without the one that it had joined", lab, Setup.of(3), trial -> {
             Dockerd second = trial.manager(2);
             QuorumLoss.loseForGood(trial, List.of(trial.manager(1), second));
@@ -111,7 +111,7 @@ class SwarmMatrixSoakTest {
 
     /** The MASTER still reaches its gateway, and the two others are a quorum. */
     @Test
-    void aSwarmNetworkThatFailsAloneIsNoReasonToForce(Lab lab) throws Exception {
+    void doesNotForceIfOnlySwarmNetworkFails(Lab lab) throws Exception {
         run("the Swarm's own network fails on the MASTER, the gateway is on another", lab, Setup.of(3), trial -> {
             trial.cluster().gateway().attach("eth1", "10.78.0.1/24");
             for (Host host : SwarmCluster.hosts(trial.managers())) {
@@ -134,7 +134,7 @@ class SwarmMatrixSoakTest {
 
     /** The MASTER reaches its gateway, and hears the adverts of the two others, which are a quorum. */
     @Test
-    void aCutInOneDirectionIsNoReasonToForce(Lab lab) throws Exception {
+    void doesNotForceOnOneWayCut(Lab lab) throws Exception {
         run("leader's host is not heard by the other managers, but by the gateway", lab, Setup.of(3), trial -> {
             Dockerd master = trial.manager(1);
             List<Dockerd> others = trial.managersBut(List.of(master));
@@ -160,7 +160,7 @@ class SwarmMatrixSoakTest {
     }
 
     @Test
-    void aHostThatReturnsAfterAHealLeavesTheAddressAloneUntilItIsInTheSwarm(Lab lab) throws Exception {
+    void hostReturningAfterHealStaysBackupUntilItRejoins(Lab lab) throws Exception {
         run("quorum lost, the preferred host returns, with track.swarm", lab, Setup.of(2), trial -> {
             Dockerd preferred = trial.manager(1);
             AgentProcess agent = trial.agent(preferred);
@@ -183,7 +183,7 @@ class SwarmMatrixSoakTest {
     }
 
     @Test
-    void aHostWhoseCableReturnsAfterAHealLeavesTheAddressAloneButTakesOver(Lab lab) throws Exception {
+    void hostRepluggedAfterHealStaysBackupButCanTakeOver(Lab lab) throws Exception {
         run("quorum lost, the preferred host's cable returns, with track.swarm", lab, Setup.of(2), trial -> {
             Dockerd preferred = trial.manager(1);
             Host host = preferred.host();
@@ -205,7 +205,7 @@ class SwarmMatrixSoakTest {
 
     /** m2 has dropped its copy for that of m1, which tells m3 that its own copy is old. */
     @Test
-    void aHealerThatIsLostIsWaitedFor(Lab lab) throws Exception {
+    void waitsForLostHealer(Lab lab) throws Exception {
         SwarmTrial.run("the healer is lost while the others return", lab, Setup.of(3), trial -> {
             Dockerd healer = trial.manager(1);
             Dockerd last = trial.manager(3);
@@ -256,7 +256,7 @@ class SwarmMatrixSoakTest {
 
     /** Neither host can know of the other's force. */
     @Test
-    void twoHostsThatHealedInTurnBecomeOneSwarm(Lab lab) throws Exception {
+    void mergesHostsThatHealedInTurn(Lab lab) throws Exception {
         SwarmTrial.run("each host heals while the other is away", lab, Setup.of(2), trial -> {
             Dockerd first = trial.manager(1);
             Dockerd second = trial.manager(2);
@@ -290,7 +290,7 @@ class SwarmMatrixSoakTest {
 
     /** Three time-outs would take 84 s. */
     @Test
-    void theAddressLeavesAnEngineThatHangsAfterOneTimeOut(Lab lab) throws Exception {
+    void movesAddressOffHungDockerAfterOneTimeout(Lab lab) throws Exception {
         run("the MASTER's engine hangs, with track.swarm", lab, Setup.of(3), trial -> {
             Dockerd master = trial.manager(1);
             Await.until(
@@ -307,7 +307,7 @@ class SwarmMatrixSoakTest {
 
     /** One task with a port in host mode has moved away from the MASTER. */
     @Test
-    void aPortThatIsNotAtTheAddressIsNamed(Lab lab) throws Exception {
+    void reportsPortMissingAtAddress(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a port in host mode is not on the MASTER", lab, Setup.of(1).withWorkers(1), trial -> {
                     Dockerd master = trial.manager(1);
@@ -342,7 +342,7 @@ class SwarmMatrixSoakTest {
     }
 
     @Test
-    void ofTwoMastersOnlyOneForces(Lab lab) throws Exception {
+    void onlyOneOfTwoMastersForces(Lab lab) throws Exception {
         run("quorum lost, both survivors are MASTER of an instance", lab, Setup.of(4), trial -> {
             List<Dockerd> survivors = trial.managers().subList(0, 2);
             trial.shareLoadWith(survivors.getLast());
@@ -359,7 +359,7 @@ class SwarmMatrixSoakTest {
     }
 
     @Test
-    void aHostThatShutsDownIsExpectedBack(Lab lab) throws Exception {
+    void expectsHostBackAfterShutdown(Lab lab) throws Exception {
         run("quorum lost by a shutdown, with patience", lab, Setup.of(2), trial -> {
             Dockerd leaving = trial.manager(2);
             Dockerd survivor = trial.manager(1);
@@ -385,19 +385,19 @@ class SwarmMatrixSoakTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("partitions")
-    void aPartitionIsMended(Partition partition, Lab lab) throws Exception {
+    void recoversFromPartition(Partition partition, Lab lab) throws Exception {
         run(partition.toString(), lab, Setup.of(partition.managers()), partition);
     }
 
     @ParameterizedTest(name = "{0}")
     @EnumSource(ManagerFault.class)
-    void aManagerThatCantTakePartComesBackByItself(ManagerFault fault, Lab lab) throws Exception {
+    void recoversManagerThatCannotParticipate(ManagerFault fault, Lab lab) throws Exception {
         SwarmTrial.run(fault.text, lab, Setup.of(3), fault);
     }
 
     /** With rejoin off, the agent can only print the commands. */
     @Test
-    void thePrintedStepsRepairADamagedCopy(Lab lab) throws Exception {
+    void printedStepsRepairDamagedRaftState(Lab lab) throws Exception {
         SwarmTrial.run(
                 "one manager's raft log is damaged, and its operator follows the printed steps",
                 lab,
@@ -421,7 +421,7 @@ class SwarmMatrixSoakTest {
 
     @ParameterizedTest(name = "{0}, {1} managers")
     @MethodSource("networkFaults")
-    void aNetworkFaultLeavesOneLeader(NetworkFault network, int managers, Lab lab) throws Exception {
+    void leavesOneLeaderAfterNetworkFault(NetworkFault network, int managers, Lab lab) throws Exception {
         run(network.text, lab, Setup.of(managers), network);
     }
 
@@ -431,25 +431,25 @@ class SwarmMatrixSoakTest {
 
     @ParameterizedTest(name = "{0}, {1} managers")
     @MethodSource("coldBoots")
-    void aColdBootForcesOnlyIfTheOthersDoNotCome(ColdBoot boot, int managers, Lab lab) throws Exception {
+    void forcesAfterColdBootOnlyIfOthersStayAway(ColdBoot boot, int managers, Lab lab) throws Exception {
         run(boot.text, lab, Setup.of(managers).withHold(USUAL_HOLD), boot);
     }
 
     @ParameterizedTest(name = "{0}")
     @EnumSource(AgentKilled.class)
-    void anAgentKilledAtAnyStepForcesOnceInAll(AgentKilled step, Lab lab) throws Exception {
+    void forcesOnceIfAgentIsKilledAtAnyStep(AgentKilled step, Lab lab) throws Exception {
         run(step.text, lab, Setup.of(2).withProxies(), step);
     }
 
     @ParameterizedTest(name = "{0}")
     @EnumSource(EngineFault.class)
-    void aSickEngineMisleadsNobody(EngineFault engine, Lab lab) throws Exception {
+    void isNotMisledByFaultyDocker(EngineFault engine, Lab lab) throws Exception {
         run(engine.text, lab, Setup.of(3).withProxies(), engine);
     }
 
     @ParameterizedTest(name = "{0}")
     @EnumSource(NoSwarmToHeal.class)
-    void whatNoForceMendsIsLeftAlone(NoSwarmToHeal state, Lab lab) throws Exception {
+    void doesNotForceIfForceCannotHelp(NoSwarmToHeal state, Lab lab) throws Exception {
         run(state.text, lab, Setup.of(state.managers), state);
     }
 }

@@ -50,13 +50,13 @@ class SwarmStatesTest {
     }
 
     @Test
-    void anEngineThatIsNotInstalledIsDown(Lab lab) {
+    void reportsMissingDockerAsDown(Lab lab) {
         Host a = lab.host("a");
         refusesToHeal(lab, a, "unix://" + a.folder() + "/nowhere.sock", "docker-unavailable");
     }
 
     @Test
-    void aSocketThatNobodyServesIsDown(Lab lab) throws IOException {
+    void reportsUnservedSocketAsDown(Lab lab) throws IOException {
         Host a = lab.host("a");
         Path socket = deadSocket(a);
         refusesToHeal(lab, a, "unix://" + socket, "docker-unavailable");
@@ -73,14 +73,14 @@ class SwarmStatesTest {
     }
 
     @Test
-    void aPathThatIsNoSocketIsDown(Lab lab) throws IOException {
+    void reportsNonSocketPathAsDown(Lab lab) throws IOException {
         Host a = lab.host("a");
         Path folder = Files.createDirectory(a.folder().resolve("folder.sock"));
         refusesToHeal(lab, a, "unix://" + folder, "docker-unavailable");
     }
 
     @Test
-    void aSocketThatMayNotBeUsedIsNamedSo(Lab lab) throws IOException {
+    void reportsDeniedSocketAccess(Lab lab) throws IOException {
         Host a = lab.host("a");
         Path socket = deadSocket(a);
         a.exec("chown", "nobody", socket.toString());

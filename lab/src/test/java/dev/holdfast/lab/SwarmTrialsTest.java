@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @Order(2)
 class SwarmTrialsTest {
     @Test
-    void aQuorumThatLivesIsLeftAlone(Lab lab) throws Exception {
+    void leavesLiveQuorumAlone(Lab lab) throws Exception {
         SwarmTrial.run("leader's engine killed, then another host deaf", lab, Setup.of(3), trial -> {
             LeaderLoss.KILLED.tell(trial);
             NetworkFault.DEAF.tell(trial);
@@ -25,7 +25,7 @@ class SwarmTrialsTest {
 
     @Test
     @Tag("soak")
-    void oneThatBootsAloneIsHealedOnceAlthoughItsAgentIsKilledMeanwhile(Lab lab) throws Exception {
+    void healsLoneBootOnceEvenIfAgentIsKilled(Lab lab) throws Exception {
         SwarmTrial.run("cold boot, the others do not come, agent killed during the call", lab, Setup.of(2), trial -> {
             Dockerd only = trial.manager(2);
             trial.powerOff();
@@ -42,7 +42,7 @@ class SwarmTrialsTest {
     }
 
     @Test
-    void whatNoForceMendsIsLeftAlone(Lab lab) throws Exception {
+    void doesNotForceIfForceCannotHelp(Lab lab) throws Exception {
         SwarmTrial.run("a lost node id, then a locked manager", lab, Setup.of(1), trial -> {
             NoSwarmToHeal.ADDRESS_CHANGED.tell(trial);
             NoSwarmToHeal.NODE_ID_LOST.tell(trial);

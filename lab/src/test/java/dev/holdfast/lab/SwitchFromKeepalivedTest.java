@@ -40,7 +40,7 @@ class SwitchFromKeepalivedTest {
     }
 
     @Test
-    void oneLostHostCausesNoForceAndTwoAreHealed(Lab lab) throws IOException {
+    void forcesAfterTwoLostHostsButNotAfterOne(Lab lab) throws IOException {
         SwarmCluster swarm = SwarmCluster.start(lab, 3, 0);
         List<Debian> hosts = new ArrayList<>();
         for (Dockerd engine : swarm.managers()) {
@@ -98,7 +98,7 @@ class SwitchFromKeepalivedTest {
     }
 
     @Test
-    void withoutDockerNothingIsWrongUntilKeepalivedIsEnabledAgain(Lab lab) throws IOException {
+    void reportsNothingWithoutDockerUntilKeepalivedIsReenabled(Lab lab) throws IOException {
         Debian host = Debian.boot(lab.host("a"), lab, root);
         host.write("/etc/keepalived/keepalived.conf", conf(100).replaceFirst("notify \".*", ""));
         init(host);
@@ -112,7 +112,7 @@ class SwitchFromKeepalivedTest {
     }
 
     @Test
-    void aSwarmThatComesLaterIsTrackedWithNoEdit(Lab lab) throws IOException {
+    void tracksLaterSwarmWithoutEdit(Lab lab) throws IOException {
         Dockerd engine = Dockerd.start(lab.host("a"), lab);
         engine.stop();
         Debian host = Debian.bootBeside(engine, lab, root);

@@ -45,7 +45,7 @@ class TakeOverTest {
 
     @ParameterizedTest(name = "{0}: {1} is cut off, {2} takes over and gives back")
     @MethodSource("pairs")
-    void theBackupTakesOverAndGivesBack(Mode mode, Program first, Program second, Lab lab) {
+    void backupTakesOverAndGivesBack(Mode mode, Program first, Program second, Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host client = lab.host("client");
@@ -101,7 +101,7 @@ class TakeOverTest {
     }
 
     @Test
-    void afterMendingTheClientFindsTheMasterWhoeverOfTheTwoSpeaksFirst(Lab lab) {
+    void clientFindsMasterAfterRepairInEitherAdvertOrder(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host client = lab.host("client");

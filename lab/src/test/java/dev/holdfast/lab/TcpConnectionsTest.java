@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TcpConnectionsTest {
     @ParameterizedTest(name = "IPv6: {0}")
     @ValueSource(booleans = {false, true})
-    void onlyTheStalledConnectionToThatAddressAndPortIsReset(boolean ipv6, Lab lab) throws Exception {
+    void resetsOnlyStalledConnectionToGivenEndpoint(boolean ipv6, Lab lab) throws Exception {
         Host a = lab.host("a");
         Host b = lab.host("b");
         lab.hosts().forEach(Router::giveIpv6);

@@ -39,7 +39,7 @@ class TutorialTest {
     private final List<String> messages = new CopyOnWriteArrayList<>();
 
     @Test
-    void aReaderGetsThreeHostsAServiceAndMessages(Lab lab) throws IOException {
+    void setsUpThreeHostsWithServiceAndMessages(Lab lab) throws IOException {
         Host computer = lab.host("computer", "eth0", COMPUTER + "/24");
         receiveMessages(computer, lab);
         bootHosts(lab);

@@ -25,7 +25,7 @@ class UnauthenticatedDeviceTest {
     private static final String WORD = "liar";
 
     @Test
-    void itWinsNoElectionAndPutsNoWordIntoAStatus(Lab lab) {
+    void cannotWinElectionOrInjectStatusText(Lab lab) {
         AgentCluster joined = new AgentCluster();
         List<AgentProcess> agents = Stream.of("a", "b")
                 .map(name -> joined.add(lab.host(name), "holdfast.swarm.enabled = false"))
@@ -46,7 +46,7 @@ class UnauthenticatedDeviceTest {
 
     @Test
     @Tag("soak")
-    void itDoesNotBlockHealing(Lab lab) throws Exception {
+    void cannotBlockHealing(Lab lab) throws Exception {
         SwarmTrial.run("a stranger on the LAN", lab, SwarmTrial.Setup.of(2), trial -> {
             Dockerd survivor = trial.manager(2);
             attack(lab, trial.managers().stream().map(trial::agent).toList());
@@ -65,7 +65,7 @@ class UnauthenticatedDeviceTest {
 
     @Test
     @Tag("soak")
-    void anAgentWithoutASecretHealsAsTheLastManagerAndSaysWhatItLacks(Lab lab) {
+    void lastManagerWithoutSecretHealsAndReportsMissingSecret(Lab lab) {
         SwarmCluster swarm = SwarmCluster.start(lab, 2, 0);
         Dockerd survivor = swarm.managers().getLast();
         AgentProcess agent =

@@ -58,7 +58,7 @@ class ViewsAgreeTest {
     }
 
     @Test
-    void withoutASwarm(Lab lab) {
+    void agreeWithoutSwarm(Lab lab) {
         Host hostA = lab.host("a");
         Host hostB = lab.host("b");
         AgentProcess b = AgentProcess.start(hostB, config(hostB, 100, "priorities { a = 200, b = 100 }"));
@@ -81,7 +81,7 @@ class ViewsAgreeTest {
     }
 
     @Test
-    void hostsThatNeverAgreedFindEachOtherAndAFirewallIsNotADeadHost(Lab lab) {
+    void findMismatchedHostsAndDistinguishFirewallFromDeadHost(Lab lab) {
         Host hostA = lab.host("a");
         Host hostB = lab.host("b");
         String configB = Router.of(Mode.V2_PASS, 100).holdfast(hostB) + AgentCluster.sameSecret(hostB)
@@ -108,7 +108,7 @@ class ViewsAgreeTest {
 
     @Test
     @Tag("soak")
-    void withASwarm(Lab lab) throws Exception {
+    void agreeWithSwarm(Lab lab) throws Exception {
         SwarmTrial.run("the views agree", lab, SwarmTrial.Setup.of(3), trial -> {
             List<AgentProcess> agents =
                     trial.managers().reversed().stream().map(trial::agent).toList();

@@ -50,7 +50,7 @@ class WhatIfOnHostsTest {
     }
 
     @Test
-    void theAddressGoesWhereItSaid(Lab lab) {
+    void predictsNextHolder(Lab lab) {
         Random random = new Random(1);
         List<Host> hosts = Stream.of("a", "b", "c", "d").map(lab::host).toList();
         List<Host> ranked = some(hosts, hosts.size(), random);
@@ -82,7 +82,7 @@ class WhatIfOnHostsTest {
     @Tag("soak")
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4, 5})
-    void quorumHealingAndServicesComeOutAsItSaid(int seed, Lab lab) throws Exception {
+    void predictsQuorumHealingAndServices(int seed, Lab lab) throws Exception {
         SwarmTrial.run("whatif, seed " + seed, lab, SwarmTrial.Setup.of(3), trial -> {
             Dockerd first = trial.manager(1);
             first.docker("node", "update", "--label-add", "disk=ssd", "m2");

@@ -20,7 +20,7 @@ class ArchitectureTest {
             .importPackages("dev.holdfast.vrrp");
 
     @Test
-    void theProtocolUsesThePlainJdkAlone() {
+    void dependsOnlyOnJdk() {
         classes()
                 .should()
                 .onlyDependOnClassesThat()
@@ -29,7 +29,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void theProtocolDoesNoInputOrOutput() {
+    void doesNoInputOrOutput() {
         noClasses()
                 .should()
                 .dependOnClassesThat(DescribedPredicate.describe(
@@ -46,7 +46,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void timeIsAnArgument() {
+    void readsNoClock() {
         noClasses()
                 .should()
                 .callMethod(System.class, "nanoTime")
@@ -62,7 +62,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void nothingRunsByItself() {
+    void startsNoThreads() {
         noClasses()
                 .should()
                 .dependOnClassesThat()
@@ -77,7 +77,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void thePackagesDoNotDependOnEachOtherInCircles() {
+    void packagesHaveNoCycles() {
         slices().matching("dev.holdfast.vrrp.(*)..").should().beFreeOfCycles().check(CORE);
     }
 }

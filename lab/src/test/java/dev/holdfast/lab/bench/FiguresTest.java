@@ -25,7 +25,7 @@ class FiguresTest {
 
     @ParameterizedTest
     @EnumSource
-    void aTakeOverIsNeitherEarlyNorSeconds(Contender contender) {
+    void measuresTakeOverDelayWithinOneSecond(Contender contender) {
         Map<String, Reading> readings = new TakeOver(100, false).measure(contender, SHORTEST);
 
         assertThat(readings.keySet())
@@ -36,7 +36,7 @@ class FiguresTest {
 
     @ParameterizedTest
     @EnumSource
-    void aStartTakesTime(Contender contender) {
+    void measuresStartTime(Contender contender) {
         Map<String, Reading> readings = new StartUp().measure(contender, SHORTEST);
 
         assertThat(readings.get("p50").value().orElseThrow()).isBetween(1.0, 20_000.0);

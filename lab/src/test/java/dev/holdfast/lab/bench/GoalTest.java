@@ -42,7 +42,7 @@ class GoalTest {
 
     @ParameterizedTest
     @MethodSource("cases")
-    void judges(Goal goal, OptionalDouble ours, OptionalDouble theirs, Verdict expected) {
+    void judgesResultAgainstGoal(Goal goal, OptionalDouble ours, OptionalDouble theirs, Verdict expected) {
         assertThat(goal.judge(ours, theirs)).isEqualTo(expected);
     }
 }

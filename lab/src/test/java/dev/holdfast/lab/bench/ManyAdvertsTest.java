@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class ManyAdvertsTest {
     @Test
-    void saysWhenTheCpuIsNotThatOfTheFullLoad() {
+    void reportsShortfallFromFullLoad() {
         assertThat(ManyAdverts.shortfall(25_400)).isEmpty();
         assertThat(ManyAdverts.shortfall(8_954.2))
                 .isEqualTo("it sent 8954 of 25500 adverts/s, so this is not what the full load costs");

@@ -13,14 +13,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class OptionsTest {
     @Test
-    void allFiguresInFullUnlessToldOtherwise() {
+    void defaultsToAllFiguresInFull() {
         Options options = Options.parse(List.of("vrrp"));
         assertThat(options).isEqualTo(new Options(Suite.VRRP, false, Optional.empty(), List.of()));
         assertThat(Suite.VRRP.figures()).allMatch(options::wants);
     }
 
     @Test
-    void takesAllOptions() {
+    void parsesAllOptions() {
         Options options = Options.parse(List.of("vrrp", "--json", "out.json", "--only", "memory,hand-over", "--quick"));
         assertThat(options)
                 .isEqualTo(new Options(
@@ -39,7 +39,7 @@ class OptionsTest {
                 "heal --only memory | bench heal has no figure 'memory'",
                 "vrrp --only memory,speed | bench vrrp has no figure 'speed'"
             })
-    void saysWhatIsWrong(String line, String message) {
+    void explainsInvalidOptions(String line, String message) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Options.parse(List.of(line.split(" ", -1))))
                 .withMessage(message);
@@ -47,7 +47,7 @@ class OptionsTest {
 
     @ParameterizedTest
     @EnumSource
-    void everyFigureAndEveryMetricOfItHasAKeyOfItsOwn(Suite suite) {
+    void figuresAndMetricsHaveUniqueKeys(Suite suite) {
         assertThat(suite.figures()).extracting(Figure::key).doesNotHaveDuplicates();
         assertThat(suite.figures())
                 .allSatisfy(figure ->

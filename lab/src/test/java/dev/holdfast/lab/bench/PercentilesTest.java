@@ -21,7 +21,7 @@ class PercentilesTest {
         "1, 50, 1",
         "2, 50, 1"
     })
-    void isTheSampleOfTheNearestRank(int count, double percent, double expected) {
+    void usesNearestRank(int count, double percent, double expected) {
         List<Double> downwards = IntStream.rangeClosed(1, count)
                 .mapToObj(i -> (double) (count + 1 - i))
                 .toList();
@@ -29,7 +29,7 @@ class PercentilesTest {
     }
 
     @Test
-    void thereIsNoneOfNothing() {
+    void hasNoPercentileWithoutSamples() {
         assertThatIllegalArgumentException().isThrownBy(() -> Percentiles.of(List.of(), 50));
         assertThatIllegalArgumentException().isThrownBy(() -> Percentiles.of(List.of(1.0), 0));
         assertThatIllegalArgumentException().isThrownBy(() -> Percentiles.of(List.of(1.0), 100.1));

@@ -57,7 +57,7 @@ class ReportTest {
                                     "wrong", Reading.of(0))))));
 
     @Test
-    void theTableHasBothTheRatioTheGoalAndHowItCameOut() {
+    void tableShowsValuesRatioGoalAndVerdict() {
         assertThat(Table.of(REPORT)).isEqualTo("""
                 holdfast 1.0.0 and keepalived 2.2.7, 2026-11-20T23:00:00Z, kernel 6.18.1, 2 cores, load 0.25 before and 1.50 after (quick: a first impression)
 
@@ -72,7 +72,7 @@ class ReportTest {
     }
 
     @Test
-    void theJsonHasTheSameAndTheSamples() throws Exception {
+    void jsonHasTableValuesAndSamples() throws Exception {
         JsonNode json = new ObjectMapper().readTree(REPORT.json());
 
         assertThat(json.path("quick").asBoolean()).isTrue();

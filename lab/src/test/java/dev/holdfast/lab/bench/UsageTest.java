@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class UsageTest {
     @Test
-    void readsUserAndSystemTimeBehindAnyProgramName() {
+    void readsCpuTimeWithAnyProgramName() {
         assertThat(Usage.ticks("4711 (a b) c) S 1 4711 4711 0 -1 4194560 100 200 3 4 17 5 900 800 20 0 1 0 12345 1 2"))
                 .isEqualTo(22);
     }
@@ -19,13 +19,13 @@ class UsageTest {
     }
 
     @Test
-    void tellsPercentOfACore() {
+    void computesPercentOfCore() {
         assertThat(new Usage(1100, 0).percentOfACoreSince(new Usage(1000, 0), 10))
                 .isEqualTo(10);
     }
 
     @Test
-    void addsUpAProcessAndItsChildren() throws Exception {
+    void sumsProcessAndChildren() throws Exception {
         Process parent = new ProcessBuilder(List.of("sh", "-c", "sleep 60 & wait")).start();
         try {
             long deadline = System.nanoTime() + 5_000_000_000L;

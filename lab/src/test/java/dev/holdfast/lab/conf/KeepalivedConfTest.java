@@ -42,7 +42,7 @@ class KeepalivedConfTest {
 
     @ParameterizedTest
     @MethodSource("habits")
-    void filesAsPeopleWriteThem(Path file) throws IOException {
+    void readsTypicalFilesLikeKeepalived(Path file) throws IOException {
         String text = Files.readString(file);
         assertThat(comparison.keepalivedRefusal(text)).isEmpty();
         assertThat(comparison.of(text)).as(text).isEmpty();
@@ -58,7 +58,7 @@ class KeepalivedConfTest {
     @ParameterizedTest
     @MethodSource("foreign")
     @EnabledIfSystemProperty(named = FOLDER, matches = ".+")
-    void filesOfAFolder(Path file) throws IOException {
+    void readsFolderOfFilesLikeKeepalived(Path file) throws IOException {
         String text = ForeignConf.withStubs(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
         Comparison onItsHost = new Comparison(folder, ForeignConf.interfaces(text));
         assumeThat(onItsHost.keepalivedRefusal(text)).isEmpty();
@@ -66,7 +66,7 @@ class KeepalivedConfTest {
     }
 
     @Test
-    void randomFiles() {
+    void readsRandomFilesLikeKeepalived() {
         for (long seed = FIRST; seed < FIRST + COUNT; seed++) {
             String text = RandomConf.text(seed);
             List<Difference> differences = comparison.of(text);

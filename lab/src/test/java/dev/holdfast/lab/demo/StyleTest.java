@@ -12,17 +12,17 @@ class StyleTest {
     }
 
     @Test
-    void aSignIsWrittenWhereTheTerminalHasIt() {
+    void usesSymbolsThatTerminalSupports() {
         assertThat(style(StandardCharsets.UTF_8).sign("✓", "+")).isEqualTo("✓");
     }
 
     @Test
-    void noSignBecomesAQuestionMarkWithoutALocale() {
+    void printsNoQuestionMarksWithoutLocale() {
         assertThat(style(StandardCharsets.US_ASCII).sign("✓", "+")).isEqualTo("+");
     }
 
     @Test
-    void aCharacterSetHasSomeSignsAndOthersNot() {
+    void choosesEachSymbolByCharset() {
         Style latin = style(StandardCharsets.ISO_8859_1);
 
         assertThat(latin.sign("×", ".")).isEqualTo("×");

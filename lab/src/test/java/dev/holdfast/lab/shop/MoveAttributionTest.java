@@ -18,7 +18,7 @@ class MoveAttributionTest {
         "behind the partition,           m2,  70, m1, false",
         "there once the cable is mended, m2, 110, m1, true"
     })
-    void aMoveIsTheKeepersIfItsForceCouldReachTheHost(
+    void blamesToolForMoveIfItsForceCouldReachHost(
             String when, String host, int second, String cutOff, boolean expected) {
         MoveAttribution blame = new MoveAttribution(
                 List.of(new MoveAttribution.Step("m1", Instant.ofEpochSecond(60))),
@@ -32,7 +32,7 @@ class MoveAttributionTest {
 
     @ParameterizedTest
     @CsvSource({"SWARM, 0", "TOOL, 3", "NOBODY, 3"})
-    void onlyAMoveBySwarmExcusesALoss(ShopResult.Mover mover, int expected) {
+    void excusesLossOnlyAfterMoveBySwarm(ShopResult.Mover mover, int expected) {
         assertThat(new ShopResult.StoreOutcome(new Orders.Count(10, 3), mover).lostThroughTool())
                 .isEqualTo(expected);
     }

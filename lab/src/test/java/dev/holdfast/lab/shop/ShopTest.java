@@ -22,7 +22,7 @@ class ShopTest {
 
     @ParameterizedTest
     @EnumSource
-    void lostWritesAndASecondWriterAreSeen(Store store) {
+    void detectsLostWritesAndSecondWriter(Store store) {
         try (Lab lab = Lab.create()) {
             Host host = lab.host("m1");
             host.exec("ip", "addr", "add", AgentCluster.VIP + "/24", "dev", host.interfaceName());

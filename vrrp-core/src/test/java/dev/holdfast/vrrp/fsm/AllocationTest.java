@@ -39,7 +39,7 @@ class AllocationTest {
     private final VirtualRouter master = new VirtualRouter(settings(200), this::count);
 
     @Test
-    void aMillionAdvertsInAndOutAllocateNothing() {
+    void sendsAndReceivesAdvertsWithoutAllocating() {
         ByteBuffer v2 = direct(HexFormat.of()
                 .parseHex("45c0002800010000ff70d0380a4d000de0000012213496010101ac4c0a4d0066506f737467726573"));
         ByteBuffer v3 = v3OverIpv6();

@@ -50,7 +50,7 @@ class ConformanceTest {
 
     @ParameterizedTest
     @MethodSource("cases")
-    void theRouterAnswersAsRecorded(String name) throws IOException {
+    void matchesRecordedOutput(String name) throws IOException {
         List<String> input = Files.readAllLines(CASES.resolve(name).resolve("input.jsonl"));
         VirtualRouter router =
                 new VirtualRouter(settings(json.readTree(input.getFirst()).required("router")), this::record);
@@ -71,7 +71,7 @@ class ConformanceTest {
     }
 
     @Test
-    void thereAreCases() throws IOException {
+    void findsRecordedCases() throws IOException {
         assertThat(cases()).hasSizeGreaterThan(25);
     }
 

@@ -71,7 +71,7 @@ class HandOverTest {
     }
 
     @Test
-    void theOrderStandsWhereThisHostSleptAndAnotherHasTakenOver() {
+    void staysBackupAfterHandOverFollowingStall() {
         router.start(T0);
         router.timerExpired(router.deadlineNanos());
         long awake = router.deadlineNanos() + 10 * SECOND;
@@ -86,7 +86,7 @@ class HandOverTest {
     }
 
     @Test
-    void itHoldsTheAddressesUntilTheSuccessorHasAnnouncedThem() {
+    void holdsAddressesUntilSuccessorAnnouncesThem() {
         begin(false);
         assertThat(router.isHandingOver()).isTrue();
 
@@ -106,7 +106,7 @@ class HandOverTest {
     }
 
     @Test
-    void anAnnouncementThatComesAgainDoesNotPutTheReleaseOff() {
+    void repeatedAnnouncementDoesNotDelayRelease() {
         begin(false);
         hear(T0 + 600 * MILLI, 100);
         router.successorAnnounced(T0 + 610 * MILLI);
@@ -116,7 +116,7 @@ class HandOverTest {
     }
 
     @Test
-    void anAnnouncementBeforeTheAdvertCountsFromTheAdvert() {
+    void lingersFromAdvertIfAnnouncementCameFirst() {
         begin(false);
         router.successorAnnounced(T0 + 600 * MILLI);
         assertThat(take()).isEmpty();
@@ -126,7 +126,7 @@ class HandOverTest {
     }
 
     @Test
-    void aLostAnnouncementDoesNotKeepTheAddressesForEver() {
+    void releasesAddressesIfAnnouncementIsLost() {
         begin(false);
         hear(T0 + 600 * MILLI, 100);
 
@@ -138,7 +138,7 @@ class HandOverTest {
     }
 
     @Test
-    void anAnnouncementAloneIsNoSuccessor() {
+    void ignoresAnnouncementWithoutAdvert() {
         begin(false);
         router.successorAnnounced(T0 + 600 * MILLI);
 
@@ -147,7 +147,7 @@ class HandOverTest {
     }
 
     @Test
-    void anotherResignationIsNoSuccessor() {
+    void ignoresResignationOfAnotherRouter() {
         begin(false);
         hear(T0 + 100 * MILLI, 0);
 
@@ -156,7 +156,7 @@ class HandOverTest {
     }
 
     @Test
-    void whenNobodyFollowsItResignsOnceMoreAndThenGoesOn() {
+    void resignsTwiceThenStaysMasterWithoutSuccessor() {
         begin(false);
         router.timerExpired(T0 + WAIT);
         assertThat(take()).containsExactly(RESIGN);
@@ -168,7 +168,7 @@ class HandOverTest {
     }
 
     @Test
-    void aSecondTryCanBeFollowed() {
+    void acceptsSuccessorAfterSecondResignation() {
         begin(false);
         router.timerExpired(T0 + WAIT);
         router.timerExpired(T0 + 2 * WAIT);
@@ -180,7 +180,7 @@ class HandOverTest {
     }
 
     @Test
-    void whoLeavesIsGoneWithTheAddresses() {
+    void stopsOnReleaseWhenLeaving() {
         begin(true);
         hear(T0 + 600 * MILLI, 100);
         assertThat(take()).containsExactly(changed(VrrpState.INIT, TransitionReason.STOPPED));
@@ -193,7 +193,7 @@ class HandOverTest {
     }
 
     @Test
-    void whoLeavesAndIsFollowedByNobodyIsGoneAfterTwoWaits() {
+    void stopsAfterTwoWaitsWhenLeavingWithoutSuccessor() {
         begin(true);
         router.timerExpired(T0 + WAIT);
         router.timerExpired(T0 + 2 * WAIT);
@@ -202,7 +202,7 @@ class HandOverTest {
     }
 
     @Test
-    void leavingDuringAHandOverLeavesForGoodWithoutAnotherResignation() {
+    void leavesDuringHandOverWithoutResigningAgain() {
         begin(false);
         router.leave(T0 + 100 * MILLI);
         router.handOver(T0 + 200 * MILLI);
@@ -213,7 +213,7 @@ class HandOverTest {
     }
 
     @Test
-    void leavingBesideTheSuccessorStillHoldsTheAddressesForAMoment() {
+    void lingersWhenLeavingAfterSuccessorAppeared() {
         begin(false);
         hear(T0 + 600 * MILLI, 100);
         take();
@@ -228,7 +228,7 @@ class HandOverTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void stoppingAtOnceReleasesAtOnce(boolean followed) {
+    void releasesImmediatelyOnStop(boolean followed) {
         begin(false);
         if (followed) {
             hear(T0 + 600 * MILLI, 100);
@@ -242,7 +242,7 @@ class HandOverTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aFaultReleasesAtOnce(boolean followed) {
+    void releasesImmediatelyOnFault(boolean followed) {
         begin(false);
         if (followed) {
             hear(T0 + 600 * MILLI, 100);
@@ -260,7 +260,7 @@ class HandOverTest {
     }
 
     @Test
-    void aFaultDoesNotKeepWhoLeaves() {
+    void stopsOnFaultWhileLeaving() {
         begin(true);
         router.faultRaised(T0 + 610 * MILLI, TransitionReason.TRACKER_FAILED);
 
@@ -268,7 +268,7 @@ class HandOverTest {
     }
 
     @Test
-    void itObeysALowerPriorityUntilThatIsSilent() {
+    void followsLowerPriorityUntilItIsSilent() {
         begin(false);
         for (int i = 0; i < 20; i++) {
             hear(T0 + (600 + 1000 * i) * MILLI, 100);
@@ -286,7 +286,7 @@ class HandOverTest {
     }
 
     @Test
-    void itObeysALowerPriorityUntilThatResigns() {
+    void followsLowerPriorityUntilItResigns() {
         begin(false);
         hear(T0 + 600 * MILLI, 100);
         hear(T0 + 5 * SECOND / 2, 0);
@@ -297,7 +297,7 @@ class HandOverTest {
     }
 
     @Test
-    void itObeysALowerPriorityUntilTheOperatorReloads() {
+    void followsLowerPriorityUntilReload() {
         begin(false);
         hear(T0 + 600 * MILLI, 100);
         router.standForElection(T0 + SECOND);
@@ -314,7 +314,7 @@ class HandOverTest {
     }
 
     @Test
-    void aFaultInBetweenDoesNotTakeTheRoleBack() {
+    void staysBackupAfterFaultClears() {
         begin(false);
         hear(T0 + 600 * MILLI, 100);
         router.faultRaised(T0 + SECOND, TransitionReason.TRACKER_FAILED);
@@ -330,7 +330,7 @@ class HandOverTest {
     }
 
     @Test
-    void whoTakesTheRoleBackBesideItsSuccessorNeverDropsTheAddresses() {
+    void keepsAddressesWhenRetakingRoleFromSuccessor() {
         begin(false);
         hear(T0 + 600 * MILLI, 100);
         hear(T0 + 610 * MILLI, 0);
@@ -345,7 +345,7 @@ class HandOverTest {
 
     @ParameterizedTest
     @CsvSource({"true, INIT, STOPPED", "false, BACKUP, STALLED"})
-    void whoSleptThroughItGivesUp(boolean forGood, VrrpState to, TransitionReason reason) {
+    void givesUpRoleAfterStallDuringHandOver(boolean forGood, VrrpState to, TransitionReason reason) {
         begin(forGood);
         router.timerExpired(T0 + WAIT + router.masterDownNanos() + 1);
 
@@ -353,7 +353,7 @@ class HandOverTest {
     }
 
     @Test
-    void otherValuesAreNotAdvertisedMeanwhile() {
+    void doesNotAdvertiseChangedValuesDuringHandOver() {
         begin(false);
         router.priorityChanged(T0 + 1, 150);
         router.reconfigure(T0 + 2, settings(120));
@@ -363,7 +363,7 @@ class HandOverTest {
     }
 
     @Test
-    void aMemberOfAGroupLeavesWhenAnotherWasFollowed() {
+    void groupMemberLeavesOnceAnotherHasSuccessor() {
         begin(false);
         router.becomeBackup(T0 + 700 * MILLI);
         assertThat(take()).isEmpty();

@@ -10,23 +10,23 @@ class ShrinkerTest {
     private static final List<Integer> HUNDRED = IntStream.range(0, 100).boxed().toList();
 
     @Test
-    void whatIsNotNeededIsLeftOut() {
+    void removesUnneededElements() {
         assertThat(Shrinker.shrink(HUNDRED, list -> list.containsAll(List.of(3, 41, 42, 99))))
                 .containsExactly(3, 41, 42, 99);
     }
 
     @Test
-    void aFailureWithoutAnyReasonShrinksToNothing() {
+    void shrinksUnconditionalFailureToEmptyList() {
         assertThat(Shrinker.shrink(HUNDRED, _ -> true)).isEmpty();
     }
 
     @Test
-    void whatNeedsAllOfItStaysWhole() {
+    void keepsAllElementsIfAllAreNeeded() {
         assertThat(Shrinker.shrink(HUNDRED, list -> list.size() == 100)).isEqualTo(HUNDRED);
     }
 
     @Test
-    void afterShrinkingNoElementCanBeLeftOutAlone() {
+    void leavesNoRemovableElement() {
         List<Integer> rest = Shrinker.shrink(
                 HUNDRED,
                 list -> list.stream().mapToInt(i -> i).sum() % 7 == 3 || (list.contains(50) && list.size() > 5));

@@ -21,7 +21,7 @@ class SimulationTest {
             EnumSet.of(TransitionReason.INTERFACE_DOWN, TransitionReason.SYNC_GROUP);
 
     @Test
-    void afterAnyTroubleEachConnectedPartAgreesOnTheRightMaster() {
+    void eachPartitionElectsCorrectMasterAfterFaults() {
         long first = Long.getLong(SEED, 0);
         long count = Long.getLong(SCHEDULES, 100_000);
         Map<TransitionReason, LongAdder> seen = new EnumMap<>(TransitionReason.class);

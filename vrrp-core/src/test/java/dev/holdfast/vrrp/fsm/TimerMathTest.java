@@ -31,14 +31,14 @@ class TimerMathTest {
         "V3, 100,    100_000_000,    60_937_500,     360_937_500",
         "V3,   1, 40_950_000_000, 40_790_039_062, 163_640_039_062"
     })
-    void followsTheRfc(VrrpVersion version, int priority, String interval, String skew, String masterDown) {
+    void matchesRfcFormulas(VrrpVersion version, int priority, String interval, String skew, String masterDown) {
         assertThat(TimerMath.skewNanos(version, priority, nanos(interval))).isEqualTo(nanos(skew));
         assertThat(TimerMath.masterDownNanos(version, priority, nanos(interval)))
                 .isEqualTo(nanos(masterDown));
     }
 
     @Test
-    void at10MillisecondsEveryPriorityHasADeadlineOfItsOwn() {
+    void givesEachPriorityDistinctDeadlineAt10Millis() {
         Set<Long> deadlines = new HashSet<>();
         for (int priority = 1; priority <= 255; priority++) {
             deadlines.add(TimerMath.masterDownNanos(VrrpVersion.V3, priority, 10_000_000));

@@ -311,7 +311,7 @@ class VirtualRouterTableTest {
 
     @ParameterizedTest
     @FieldSource("ROWS")
-    void everyEventInEveryState(Row row) {
+    void handlesEachEventInEachState(Row row) {
         VirtualRouter router = new VirtualRouter(SETTINGS, actions::add);
         long entered = bringTo(router, row.from());
         actions.clear();
@@ -326,7 +326,7 @@ class VirtualRouterTableTest {
     }
 
     @Test
-    void theTableHasEveryEventInEveryState() {
+    void tableCoversAllEventsAndStates() {
         List<Class<?>> events = Arrays.asList(VrrpEvent.class.getPermittedSubclasses());
         for (VrrpState state : VrrpState.values()) {
             Stream<Class<?>> covered = ROWS.stream()

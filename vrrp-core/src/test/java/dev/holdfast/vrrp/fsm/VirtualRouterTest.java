@@ -27,7 +27,7 @@ class VirtualRouterTest {
     private final List<VrrpAction> actions = new ArrayList<>();
 
     @Test
-    void aHigherPriorityTakesOver() {
+    void higherPriorityPreempts() {
         VirtualRouter router = started(v3(150));
         for (int i = 1; i <= 3; i++) {
             advert(router, T0 + i * SECOND, 100, SECOND);
@@ -42,7 +42,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void whoDoesNotKnowItsHealthLeavesAMasterTheRoleAndFollowsOneThatIsGone() {
+    void staysBackupUntilHealthIsKnownOrMasterIsGone() {
         VirtualRouter router = started(v3(150));
         router.setInDoubt(true);
         for (int i = 1; i <= 20; i++) {
@@ -57,7 +57,7 @@ class VirtualRouterTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 100})
-    void whoDoesNotKnowItsHealthTakesOverAfterALowerBackup(int lastAdvert) {
+    void takesOverAfterLowerBackupWhileHealthIsUnknown(int lastAdvert) {
         VirtualRouter doubting = started(v3(150));
         VirtualRouter healthy = started(v3(80));
         doubting.setInDoubt(true);
@@ -71,7 +71,7 @@ class VirtualRouterTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 110})
-    void lastResortsTakeOverInTheOrderOfTheirConfiguredPriorities(int lastAdvert) {
+    void lastResortsTakeOverInOrderOfConfiguredPriority(int lastAdvert) {
         VirtualRouter first = started(v3(100));
         VirtualRouter second = started(v3(90));
         for (VirtualRouter router : List.of(first, second)) {
@@ -84,7 +84,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aMasterThatNobodyHearsGivesWayAndObeysTheOtherUntilItIsGone() {
+    void unheardMasterYieldsUntilRivalIsGone() {
         VirtualRouter router = started(v3(150));
         router.timerExpired(router.deadlineNanos());
         long now = router.deadlineNanos();
@@ -102,7 +102,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aBackupOnALossyLinkMayWaitForMoreAdverts() {
+    void waitsForConfiguredNumberOfMissedAdverts() {
         VirtualRouter router = started(
                 new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, false, true, 0, 10));
         advert(router, T0, 200, SECOND / 10);
@@ -111,7 +111,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void whoMayMissMoreAdvertsThanOthersGivesUpAsEarlyAsTheyDoWhenItStalls() {
+    void longerDownTimerDoesNotDelayStallDetection() {
         VirtualRouter router = started(
                 new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, false, true, 0, 10));
         assertThat(router.deadlineNanos()).isEqualTo(T0 + 10 * SECOND + 156 * SECOND / 256);
@@ -124,7 +124,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aResignationIsFollowedByTheTakeoverAfterSkewTime() {
+    void takesOverSkewTimeAfterResignation() {
         VirtualRouter router = started(v3(100));
         advert(router, T0 + SECOND, 200, SECOND / 10);
         advert(router, T0 + SECOND + MILLI, 0, SECOND);
@@ -138,7 +138,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aSuccessorThatIsHeardInTimeEndsTheWaitAfterAResignation() {
+    void staysBackupIfSuccessorIsHeardAfterResignation() {
         VirtualRouter router = started(v3(100));
         advert(router, T0, 200, SECOND);
         advert(router, T0 + 1, 0, SECOND);
@@ -152,7 +152,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void withoutPreemptionALivingMasterKeepsTheRole() {
+    void leavesLiveMasterAloneWithoutPreemption() {
         VirtualRouter router = started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 0, VrrpState.BACKUP));
         for (int i = 1; i <= 20; i++) {
             advert(router, T0 + i * SECOND, 100, SECOND);
@@ -164,7 +164,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void withoutPreemptionASilentMasterIsReplaced() {
+    void replacesSilentMasterWithoutPreemption() {
         VirtualRouter router = started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 0, VrrpState.BACKUP));
         advert(router, T0, 100, SECOND);
 
@@ -174,7 +174,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void withoutPreemptionTwoMastersStillBecomeOne() {
+    void resolvesTwoMastersWithoutPreemption() {
         RouterSettings settings = TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, false, 0, VrrpState.BACKUP);
         VirtualRouter router = started(settings);
         router.timerExpired(T0 + 4 * SECOND);
@@ -185,7 +185,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void thePreferredHolderPreemptsWhateverPreemptSays() {
+    void preferredHolderPreemptsDespitePreemptSetting() {
         // keepalived clears nopreempt and preempt_delay of an instance with initial state MASTER.
         VirtualRouter router =
                 started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 60 * SECOND, VrrpState.MASTER));
@@ -197,7 +197,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void initialStateMasterListensFirst() {
+    void listensFirstDespiteInitialStateMaster() {
         VirtualRouter router = started(TestSettings.of(VrrpVersion.V2, OWN, 100, SECOND, true, 0, VrrpState.MASTER));
 
         // keepalived 2.2.7, state MASTER, priority 100: first advert 3.6094 s after the start.
@@ -206,7 +206,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void theDelayHoldsPreemptionBackAndThenTheTimerRunsOut() {
+    void preemptsOnlyAfterDelayAndDownTimer() {
         VirtualRouter router =
                 started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, true, 5 * SECOND, VrrpState.BACKUP));
         long now = T0;
@@ -222,7 +222,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aSilentMasterIsReplacedDuringTheDelay() {
+    void replacesSilentMasterDuringPreemptDelay() {
         VirtualRouter router =
                 started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, true, 1000 * SECOND, VrrpState.BACKUP));
         advert(router, T0 + SECOND, 100, SECOND);
@@ -233,7 +233,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aHigherPriorityInBetweenStartsTheDelayAnew() {
+    void higherPriorityRestartsPreemptDelay() {
         VirtualRouter router =
                 started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, true, 5 * SECOND, VrrpState.BACKUP));
         advert(router, T0, 100, SECOND);
@@ -245,7 +245,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void theOwnerIsMasterAtOnceAndAfterEachFault() {
+    void ownerBecomesMasterAtStartAndAfterFault() {
         VirtualRouter router =
                 started(TestSettings.of(VrrpVersion.V2, OWN, 255, SECOND, false, 9 * SECOND, VrrpState.BACKUP));
         assertThat(actions)
@@ -262,7 +262,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void anOwnerThatYieldedToAnotherOwnerStaysBackupWhenReconfigured() {
+    void yieldedOwnerStaysBackupOnReload() {
         RouterSettings owner = TestSettings.of(VrrpVersion.V3, OWN, 255, SECOND, true, 0, VrrpState.BACKUP);
         VirtualRouter router = started(owner);
         advert(router, T0 + 1, 255, SECOND);
@@ -274,7 +274,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void version3WaitsByTheIntervalOfTheMaster() {
+    void version3UsesMastersInterval() {
         VirtualRouter router = started(v3(100));
 
         advert(router, T0, 200, 4 * SECOND);
@@ -286,7 +286,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void version2WaitsByItsOwnInterval() {
+    void version2UsesOwnInterval() {
         VirtualRouter router = started(TestSettings.of(VrrpVersion.V2, OWN, 100, SECOND, true, 0, VrrpState.BACKUP));
 
         advert(router, T0, 200, 4 * SECOND);
@@ -295,7 +295,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void whatWasHeardBeforeAFaultDoesNotCountAfterIt() {
+    void forgetsAdvertsHeardBeforeFault() {
         VirtualRouter router = started(v3(100));
         advert(router, T0, 200, 40 * SECOND);
         router.faultRaised(T0 + 1, TransitionReason.TRACKER_FAILED);
@@ -306,7 +306,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aFaultRaisedBeforeTheStartIsOneAfterIt() {
+    void keepsFaultRaisedBeforeStart() {
         VirtualRouter router = new VirtualRouter(v3(100), actions::add);
         router.faultRaised(T0, TransitionReason.INTERFACE_DOWN);
 
@@ -320,7 +320,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aRivalThatAnswersBackDoesNotMakeAStorm() {
+    void avoidsAdvertStormWithRival() {
         VirtualRouter router = started(v3(100));
         router.timerExpired(T0 + 4 * SECOND);
         actions.clear();
@@ -333,7 +333,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void everyTimedAdvertOfARivalIsAnsweredAlsoWhenItsIntervalIsShorter() {
+    void answersEachPeriodicAdvertOfFasterRival() {
         VirtualRouter router = started(v3(100));
         router.timerExpired(T0 + 4 * SECOND);
         actions.clear();
@@ -345,7 +345,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void anOwnerThatSleptListensToo() {
+    void ownerListensAfterStall() {
         VirtualRouter router = started(v3(255));
         long down = 3 * SECOND + SECOND / 256;
         actions.clear();
@@ -363,7 +363,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aMasterThatSleptObeysItsSuccessorWithoutAWord() {
+    void stalledMasterYieldsToSuccessorWithoutAdvert() {
         VirtualRouter router = started(TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, false, 0, VrrpState.BACKUP));
         router.timerExpired(T0 + 4 * SECOND);
         actions.clear();
@@ -380,7 +380,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aBackupThatIsAlwaysLateStillTakesOver() {
+    void takesOverEvenIfTimerIsAlwaysLate() {
         VirtualRouter router = started(v3(100));
 
         router.timerExpired(router.deadlineNanos() + 2 * SECOND);
@@ -391,7 +391,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aBackupThatHeardSomebodyInBetweenListensAfreshAgain() {
+    void listensAgainAfterStallIfAdvertCameInBetween() {
         VirtualRouter router = started(v3(100));
         router.timerExpired(router.deadlineNanos() + 2 * SECOND);
         advert(router, router.deadlineNanos() - 1, 200, SECOND);
@@ -402,7 +402,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void onlySilenceCountsAsSleepNotALateBeat() {
+    void measuresStallFromLastAdvertSent() {
         VirtualRouter router = started(v3(255));
         // Late by nearly an interval: the beat says 0, the advert went out at 0.9 s.
         router.timerExpired(T0 + SECOND + 900 * MILLI);
@@ -426,7 +426,7 @@ class VirtualRouterTest {
         "false, true,  101, 'SendAdvert StateChanged ReleaseAddresses'",
         "true,  true,   99, 'Announce'"
     })
-    void aMasterAnswersOtherMastersAsItIsTold(boolean noAdvert, boolean sendAdvert, int priority, String expected) {
+    void answersRivalMastersAsConfigured(boolean noAdvert, boolean sendAdvert, int priority, String expected) {
         VirtualRouter router = started(
                 TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, noAdvert, sendAdvert, 0));
         router.timerExpired(router.deadlineNanos());
@@ -440,7 +440,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aStoppedRouterCanStartAgain() {
+    void restartsAfterStop() {
         VirtualRouter router = started(v3(100));
         router.timerExpired(T0 + 4 * SECOND);
         router.stop(T0 + 5 * SECOND);
@@ -454,7 +454,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aBackupThatIsRaisedAboveTheMasterTakesOver() {
+    void takesOverWhenPriorityRisesAboveMaster() {
         VirtualRouter router = started(v3(90));
         advert(router, T0, 100, SECOND);
         router.priorityChanged(T0 + 1, 110);
@@ -469,7 +469,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aTrackersWeightOutlivesAReload() {
+    void keepsTrackerWeightAcrossReload() {
         VirtualRouter router = started(v3(100));
         router.priorityChanged(T0, 80);
 
@@ -481,7 +481,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aReloadToAShorterIntervalStillWaitsForTheSlowerMaster() {
+    void waitsForSlowerMasterAfterReloadToShorterInterval() {
         VirtualRouter router = started(v3(100));
         advert(router, T0, 200, 2 * SECOND);
 
@@ -491,7 +491,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void at10MillisecondsAPriorityHigherByOneIsFirst() {
+    void priorityHigherByOneWinsAt10Millis() {
         RouterSettings ten = TestSettings.of(VrrpVersion.V3, OWN, 100, 10 * MILLI, true, 0, VrrpState.BACKUP);
         VirtualRouter lower = started(ten);
         VirtualRouter higher =
@@ -502,7 +502,7 @@ class VirtualRouterTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 125_000_000, 999_999_999, 7_125_000_000L, -1, Long.MIN_VALUE, Long.MAX_VALUE})
-    void aMasterComesIntoStepWithItsPhase(long phase) {
+    void alignsAdvertsWithPhase(long phase) {
         VirtualRouter router = started(
                 TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, false, false, phase));
         router.timerExpired(router.deadlineNanos());
@@ -521,7 +521,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void lateTimersDoNotStretchTheBeat() {
+    void lateTimersCauseNoDrift() {
         VirtualRouter router = started(v3(255));
         long due = router.deadlineNanos();
         for (int i = 0; i < 100; i++) {
@@ -532,7 +532,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void addressesAreComparedAsUnsignedNumbers() {
+    void comparesAddressesAsUnsigned() {
         VirtualRouter low = started(
                 TestSettings.of(VrrpVersion.V3, IpAddress.parse("fe80::1"), 255, SECOND, true, 0, VrrpState.BACKUP));
         IpAddress highest = IpAddress.parse("fe80::ffff:ffff:ffff:ffff");
@@ -552,7 +552,7 @@ class VirtualRouterTest {
         "V3, 100, 1000000000, 1000000000001, BACKUP, 'preempt delay must be 0..1000 s'",
         "V3, 100, 1000000000, 0, FAULT, 'initial state must be BACKUP or MASTER, not FAULT'"
     })
-    void settingsOutsideTheirRangeAreRefused(
+    void rejectsSettingsOutOfRange(
             VrrpVersion version, int priority, long interval, long delay, VrrpState initial, String accepted) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> TestSettings.of(version, OWN, priority, interval, true, delay, initial))
@@ -560,7 +560,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void version2OverIpv6IsRefused() {
+    void rejectsVersion2OverIpv6() {
         IpAddress ipv6 = IpAddress.parse("fe80::1");
 
         assertThatIllegalArgumentException()
@@ -568,7 +568,7 @@ class VirtualRouterTest {
     }
 
     @Test
-    void aPriorityOutsideItsRangeIsRefused() {
+    void rejectsPriorityOutOfRange() {
         VirtualRouter router = started(v3(100));
 
         assertThatIllegalArgumentException().isThrownBy(() -> router.priorityChanged(T0, 0));
@@ -600,7 +600,7 @@ class VirtualRouterTest {
 
     @ParameterizedTest
     @CsvSource({"3, 1500, BACKUP", "15, 1500, MASTER", "15, 2900, MASTER", "15, 3200, BACKUP", "100, 3200, BACKUP"})
-    void aLongerDownTimerToleratesAStallOfUpToThreeSeconds(int adverts, long stallMillis, VrrpState expected) {
+    void longerDownTimerToleratesStallOfThreeSeconds(int adverts, long stallMillis, VrrpState expected) {
         VirtualRouter stalled = new VirtualRouter(
                 new RouterSettings(
                         VrrpVersion.V3,

@@ -25,12 +25,12 @@ class IpAddressTest {
         "1:2:3:4:5:6:7:0, 1:2:3:4:5:6:7:0",
         "0:0:2:3:4:5:6:7, ::2:3:4:5:6:7"
     })
-    void isWrittenAsPeopleWriteIt(String text, String canonical) {
+    void formatsInCanonicalForm(String text, String canonical) {
         assertThat(IpAddress.parse(text)).hasToString(canonical);
     }
 
     @Test
-    void whatIsWrittenIsReadAsTheSame() {
+    void roundTripsThroughText() {
         Random random = new Random(20260102);
         for (int i = 0; i < 10_000; i++) {
             byte[] bytes = new byte[16];
@@ -49,7 +49,7 @@ class IpAddressTest {
     }
 
     @Test
-    void equalsWhatHasTheSameFamilyAndNumber() {
+    void equalsByFamilyAndValue() {
         IpAddress address = IpAddress.parse("2001:db8::1");
         assertThat(address)
                 .isEqualTo(IpAddress.parse("2001:db8:0::1"))

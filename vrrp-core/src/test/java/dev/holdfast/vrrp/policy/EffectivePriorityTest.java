@@ -45,14 +45,15 @@ class EffectivePriorityTest {
 
     @ParameterizedTest(name = "{0}")
     @FieldSource("CASES")
-    void addsUpAsKeepalivedDoes(String name, int base, List<TrackerState> trackers, int priority, List<String> faults) {
+    void sumsWeightsLikeKeepalived(
+            String name, int base, List<TrackerState> trackers, int priority, List<String> faults) {
         EffectivePriority effective = EffectivePriority.of(base, trackers);
 
         assertThat(effective).isEqualTo(new EffectivePriority(priority, faults));
     }
 
     @Test
-    void valuesOutsideTheirRangeAreRefused() {
+    void rejectsValuesOutOfRange() {
         assertThatIllegalArgumentException().isThrownBy(() -> new TrackerState("a", 255, false, true));
         assertThatIllegalArgumentException().isThrownBy(() -> new TrackerState("a", -255, false, true));
         assertThatIllegalArgumentException().isThrownBy(() -> new EffectivePriority(0, List.of()));

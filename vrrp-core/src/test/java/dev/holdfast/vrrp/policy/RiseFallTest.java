@@ -21,7 +21,7 @@ class RiseFallTest {
         "1, 3, +--+---+,  UUUUUUDU",
         "3, 1, +-++-+++,  UDDDDDDU"
     })
-    void onlyResultsInARowChangeTheStateAndTheFirstOneCountsAtOnce(int rise, int fall, String results, String states) {
+    void changesStateOnFirstOrConsecutiveResults(int rise, int fall, String results, String states) {
         RiseFall riseFall = new RiseFall(rise, fall);
         RiseFall.State before = riseFall.state();
         assertThat(before).isEqualTo(RiseFall.State.UNKNOWN);
@@ -38,7 +38,7 @@ class RiseFallTest {
     }
 
     @Test
-    void lessThanOneIsRefused() {
+    void rejectsThresholdsBelowOne() {
         assertThatIllegalArgumentException().isThrownBy(() -> new RiseFall(0, 1));
         assertThatIllegalArgumentException().isThrownBy(() -> new RiseFall(1, 0));
     }

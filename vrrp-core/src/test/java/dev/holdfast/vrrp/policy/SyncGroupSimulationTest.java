@@ -33,7 +33,7 @@ class SyncGroupSimulationTest {
     private static final String SCHEDULES = "holdfast.simulation.schedules";
 
     @Test
-    void oneHostHoldsAllThatBelongsTogether() {
+    void keepsGroupOnOneHost() {
         long first = Long.getLong(SEED, 0);
         long count = Math.ceilDiv(Long.getLong(SCHEDULES, 100_000), 25);
         LongStream.range(first, first + count).parallel().forEach(seed -> new World(seed).run());

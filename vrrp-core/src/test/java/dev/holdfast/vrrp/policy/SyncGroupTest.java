@@ -59,7 +59,7 @@ class SyncGroupTest {
             FFF, mend one,       FFF, ...
             FFF, higher advert,  FFF, ...
             """)
-    void theMembersMoveTogether(String before, String event, String after, String resigned) {
+    void movesMembersTogether(String before, String event, String after, String resigned) {
         bringTo(before);
         actions.forEach(List::clear);
 
@@ -74,14 +74,14 @@ class SyncGroupTest {
 
     @ParameterizedTest
     @CsvSource({"BBB, BACKUP", "RRB, BACKUP", "MMM, MASTER", "FFF, FAULT"})
-    void theGroupHasAStateOfItsOwn(String members, VrrpState state) {
+    void reportsGroupState(String members, VrrpState state) {
         bringTo(members);
 
         assertThat(group.state()).isEqualTo(state);
     }
 
     @Test
-    void beforeTheStartOfAllOfThemNothingMoves() {
+    void waitsUntilAllMembersHaveStarted() {
         assertThat(group.state()).isEqualTo(VrrpState.INIT);
         members.get(0).start(now);
         settle();
@@ -94,7 +94,7 @@ class SyncGroupTest {
     }
 
     @Test
-    void ownersAreMasterOnceAllHaveStarted() {
+    void ownersBecomeMasterOnceAllHaveStarted() {
         group = groupOf(255);
         for (VirtualRouter member : members) {
             member.start(now);
@@ -108,7 +108,7 @@ class SyncGroupTest {
     }
 
     @Test
-    void whoMovesWithTheOthersSaysSo() {
+    void reportsSyncGroupAsReasonForFollowers() {
         bringTo("MMM");
         happens("higher advert");
 
@@ -120,7 +120,7 @@ class SyncGroupTest {
     }
 
     @Test
-    void aMemberFaultyForItselfAndForItsGroupWaitsForBoth() {
+    void staysInFaultUntilOwnAndGroupFaultsClear() {
         bringTo("FFF");
         members.get(1).faultRaised(now, TransitionReason.INTERFACE_DOWN);
         settle();
@@ -134,7 +134,7 @@ class SyncGroupTest {
     }
 
     @Test
-    void aReadyMemberHasNoDeadlineAndKeepsNoneWhenItsPriorityChanges() {
+    void readyMemberHasNoDeadlineEvenAfterPriorityChange() {
         bringTo("RRB");
         members.get(0).priorityChanged(now, 50);
         settle();
@@ -144,7 +144,7 @@ class SyncGroupTest {
     }
 
     @Test
-    void aMemberThatJoinsAMasterListensFirstAndThenFollows() {
+    void newMemberListensBeforeFollowingMasterGroup() {
         bringTo("MMM");
         VirtualRouter fourth = new VirtualRouter(settings(100), _ -> {});
         members.add(fourth);
@@ -162,7 +162,7 @@ class SyncGroupTest {
     }
 
     @Test
-    void aDissolvedGroupsMembersGoOnAlone() {
+    void membersContinueAloneAfterGroupIsDissolved() {
         bringTo("RRB");
         members.forEach(member -> member.leaveGroup(now));
 
@@ -173,7 +173,7 @@ class SyncGroupTest {
     }
 
     @Test
-    void aDissolvedGroupsFaultIsGone() {
+    void clearsGroupFaultWhenDissolved() {
         bringTo("FFF");
         members.forEach(member -> member.leaveGroup(now));
 
@@ -181,7 +181,7 @@ class SyncGroupTest {
     }
 
     @Test
-    void aGroupHasMembers() {
+    void rejectsEmptyGroup() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new SyncGroup("empty", List.of(), true))
                 .withMessageContaining("the sync group empty needs at least one member");

@@ -65,7 +65,7 @@ class AdvertisementFuzzTest {
 
     @MethodSource("captures")
     @FuzzTest
-    void aPacketIsRefusedByNameOrMeansWhatItsBytesSay(byte[] input) {
+    void rejectsPacketWithReasonOrDecodesItCorrectly(byte[] input) {
         if (input.length == 0) {
             return;
         }
@@ -279,7 +279,7 @@ class AdvertisementFuzzTest {
     }
 
     @FuzzTest
-    void whatCanBeSaidIsReadBackAsItWas(FuzzedDataProvider data) {
+    void roundTripsAnyValidAdvert(FuzzedDataProvider data) {
         VrrpVersion version = data.pickValue(VrrpVersion.values());
         IpFamily family = version == VrrpVersion.V2 ? IpFamily.IPV4 : data.pickValue(IpFamily.values());
         Authentication authentication = version == VrrpVersion.V2 && data.consumeBoolean()

@@ -37,7 +37,7 @@ class AdvertisementReaderTest {
 
     @ParameterizedTest
     @FieldSource("CAPTURES")
-    void readsWhatKeepalivedSends(Capture capture) {
+    void readsKeepalivedAdverts(Capture capture) {
         assertThat(read(capture, capture.message())).isNull();
         assertThat(reader.toAdvertisement()).isEqualTo(capture.meaning());
         assertThat(reader.virtualRouterId()).isEqualTo(capture.meaning().virtualRouterId());
@@ -51,7 +51,7 @@ class AdvertisementReaderTest {
 
     @ParameterizedTest
     @FieldSource("CAPTURES")
-    void readsInTheMiddleOfADirectLittleEndianBufferAndLeavesItAsItWas(Capture capture) {
+    void readsAtOffsetOfDirectBufferWithoutChangingIt(Capture capture) {
         byte[] bytes = AdvertisementWriterTest.bytes(capture.message());
         ByteBuffer buffer = ByteBuffer.allocateDirect(300).order(ByteOrder.LITTLE_ENDIAN);
         buffer.position(77).put(bytes).flip().position(77);
@@ -99,14 +99,14 @@ class AdvertisementReaderTest {
 
     @ParameterizedTest
     @FieldSource("REFUSED")
-    void refusesWithANamedReason(RejectReason reason, Capture capture, UnaryOperator<byte[]> change) {
+    void rejectsWithReason(RejectReason reason, Capture capture, UnaryOperator<byte[]> change) {
         byte[] message = change.apply(AdvertisementWriterTest.bytes(capture.message()));
 
         assertThat(read(capture, ByteBuffer.wrap(message))).isEqualTo(reason);
     }
 
     @Test
-    void everyReasonIsRefusedSomewhereHereOrBelongsToTheCallerOrTheHmac() {
+    void accountsForEveryRejectReason() {
         Set<Object> inTable = REFUSED.stream().map(row -> row.get()[0]).collect(Collectors.toSet());
         Set<RejectReason> ofIpv4Header = Set.of(RejectReason.IP_HEADER, RejectReason.FRAGMENT, RejectReason.TTL);
         Set<RejectReason> ofAuthenticate = Set.of(RejectReason.AUTH_TYPE, RejectReason.AUTH_DATA);
@@ -129,7 +129,7 @@ class AdvertisementReaderTest {
     }
 
     @Test
-    void aRefusedMessageLeavesTheLastGoodOneInPlace() {
+    void keepsLastValidMessageAfterRejection() {
         read(V3, V3.message());
 
         assertThat(read(V2, ByteBuffer.allocate(3))).isEqualTo(RejectReason.TRUNCATED);
@@ -138,7 +138,7 @@ class AdvertisementReaderTest {
     }
 
     @Test
-    void version3OverIpv4IsAcceptedWithoutThePseudoHeaderToo() {
+    void acceptsVersion3OverIpv4WithoutPseudoHeader() {
         byte[] message = AdvertisementWriterTest.bytes(V3.message());
         ByteBuffer buffer = ByteBuffer.wrap(message).putShort(6, (short) 0);
         buffer.putShort(6, (short) ~InternetChecksum.fold(InternetChecksum.sum(buffer, 0, message.length)));
@@ -147,7 +147,7 @@ class AdvertisementReaderTest {
     }
 
     @Test
-    void version3OverIpv6NeedsThePseudoHeader() {
+    void requiresPseudoHeaderOverIpv6() {
         byte[] message = AdvertisementWriterTest.bytes(V3_IPV6.message());
         ByteBuffer buffer = ByteBuffer.wrap(message).putShort(6, (short) 0);
         buffer.putShort(6, (short) ~InternetChecksum.fold(InternetChecksum.sum(buffer, 0, message.length)));
@@ -156,7 +156,7 @@ class AdvertisementReaderTest {
     }
 
     @Test
-    void aMessageSentToSomebodyElseHasAWrongChecksum() {
+    void rejectsChecksumForOtherDestination() {
         IpAddress other = IpAddress.parse("224.0.0.19");
 
         assertThat(reader.read(V3.message(), IpFamily.IPV4, 0, V3.source().low(), other.high(), other.low(), false))
@@ -165,7 +165,7 @@ class AdvertisementReaderTest {
 
     /** keepalived up to 1.3.6 has the group in the checksum of what it sends to a peer. */
     @Test
-    void aMessageToAPeerMayHaveTheGroupInItsChecksum() {
+    void acceptsUnicastWithMulticastChecksum() {
         IpAddress peer = IpAddress.parse("10.77.0.14");
 
         assertThat(reader.read(V3.message(), IpFamily.IPV4, 0, V3.source().low(), peer.high(), peer.low(), false))
@@ -183,14 +183,15 @@ class AdvertisementReaderTest {
 
     @ParameterizedTest
     @FieldSource("AUTHENTICATION")
-    void tellsAWrongTypeFromAWrongPassword(Capture capture, Authentication expected, @Nullable RejectReason reason) {
+    void distinguishesWrongAuthTypeFromWrongPassword(
+            Capture capture, Authentication expected, @Nullable RejectReason reason) {
         read(capture, capture.message());
 
         assertThat(reader.authenticate(expected)).isEqualTo(reason);
     }
 
     @Test
-    void anObsoleteAuthenticationTypeIsReadAndNeverAccepted() {
+    void readsButRejectsObsoleteAuthType() {
         byte[] message = checksummed(V2, set(4, 2)).apply(AdvertisementWriterTest.bytes(V2.message()));
 
         assertThat(read(V2, ByteBuffer.wrap(message))).isNull();
@@ -219,7 +220,7 @@ class AdvertisementReaderTest {
     }
 
     @Test
-    void peeksAtTheVirtualRouterIdOfAnythingLongEnough() {
+    void peeksAtVirtualRouterIdIfLongEnough() {
         assertThat(AdvertisementReader.peekVirtualRouterId(V2.message())).isEqualTo(51);
         assertThat(AdvertisementReader.peekVirtualRouterId(ByteBuffer.allocate(7)))
                 .isEqualTo(-1);
@@ -230,7 +231,7 @@ class AdvertisementReaderTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void whatIsWrittenIsReadBack(long seed) {
+    void roundTripsWrittenAdverts(long seed) {
         Random random = new Random(seed);
         for (int i = 0; i < 2_000; i++) {
             Advertisement advertisement = randomAdvertisement(random);
@@ -278,7 +279,7 @@ class AdvertisementReaderTest {
 
     @ParameterizedTest
     @FieldSource("CAPTURES")
-    void refusesEveryTruncation(Capture capture) {
+    void rejectsEveryTruncation(Capture capture) {
         byte[] message = AdvertisementWriterTest.bytes(capture.message());
         for (int length = 0; length < message.length; length++) {
             assertThat(read(capture, ByteBuffer.wrap(message, 0, length)))
@@ -289,7 +290,7 @@ class AdvertisementReaderTest {
 
     @ParameterizedTest
     @FieldSource("CAPTURES")
-    void refusesEveryFlippedBit(Capture capture) {
+    void rejectsEveryFlippedBit(Capture capture) {
         for (int bit = 0; bit < capture.message().remaining() * 8; bit++) {
             byte[] message = AdvertisementWriterTest.bytes(capture.message());
             message[bit / 8] ^= (byte) (1 << bit % 8);

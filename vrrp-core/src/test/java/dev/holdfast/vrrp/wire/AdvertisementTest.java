@@ -52,7 +52,7 @@ class AdvertisementTest {
 
     @ParameterizedTest
     @FieldSource("WRONG")
-    void whatCannotGoOnTheWireCannotBeMade(
+    void rejectsValuesThatCannotBeEncoded(
             VrrpVersion version,
             int vrid,
             int priority,
@@ -67,7 +67,7 @@ class AdvertisementTest {
     }
 
     @Test
-    void itKeepsItsOwnCopyOfTheAddresses() {
+    void copiesAddresses() {
         List<IpAddress> addresses = new ArrayList<>(ONE);
         Advertisement advertisement = new Advertisement(VrrpVersion.V3, 1, 100, SECOND, addresses, NONE);
 
@@ -77,14 +77,14 @@ class AdvertisementTest {
     }
 
     @Test
-    void thePasswordIsNeverShown() {
+    void hidesPassword() {
         Advertisement advertisement = Captures.v2(1, 100, PASS, "10.0.0.1");
 
         assertThat(advertisement.toString()).contains("Pass[********]").doesNotContain("secret");
     }
 
     @Test
-    void passwordsAreComparedByTheirFirstEightBytes() {
+    void comparesFirstEightBytesOfPasswords() {
         assertThat(new Authentication.Pass("PostgresReplication"))
                 .isEqualTo(new Authentication.Pass("Postgres"))
                 .hasSameHashCodeAs(new Authentication.Pass("Postgres"))

@@ -20,7 +20,7 @@ class AdvertisementWriterTest {
 
     @ParameterizedTest
     @FieldSource("CAPTURES")
-    void writesTheVeryBytesOfKeepalived(Capture capture) {
+    void writesSameBytesAsKeepalived(Capture capture) {
         ByteBuffer out = ByteBuffer.allocate(256);
 
         int length = AdvertisementWriter.encode(capture.meaning(), capture.source(), capture.destination(), out);
@@ -33,7 +33,7 @@ class AdvertisementWriterTest {
 
     @ParameterizedTest
     @FieldSource("CAPTURES")
-    void writesTheSameIntoADirectLittleEndianBufferFromItsPositionOn(Capture capture) {
+    void writesAtPositionOfDirectLittleEndianBuffer(Capture capture) {
         ByteBuffer out =
                 ByteBuffer.allocateDirect(256).order(ByteOrder.LITTLE_ENDIAN).position(33);
 
@@ -44,7 +44,7 @@ class AdvertisementWriterTest {
     }
 
     @Test
-    void aBufferThatIsTooSmallIsLeftWhereItWas() {
+    void keepsPositionOfTooSmallBuffer() {
         Capture capture = Captures.ALL.getFirst();
         ByteBuffer out = ByteBuffer.allocate(AdvertisementWriter.length(capture.meaning()) - 1);
 
@@ -55,7 +55,7 @@ class AdvertisementWriterTest {
     }
 
     @Test
-    void familiesMustNotMix() {
+    void rejectsMixedFamilies() {
         Advertisement ipv4 = Captures.v3(1, 100, 100, "10.0.0.1");
         Advertisement version2 = Captures.v2(1, 100, new Authentication.None());
         ByteBuffer out = ByteBuffer.allocate(256);
@@ -71,7 +71,7 @@ class AdvertisementWriterTest {
     }
 
     @Test
-    void theVersion3ChecksumDependsOnTheDestination() {
+    void version3ChecksumDependsOnDestination() {
         Advertisement advertisement = Captures.v3(1, 100, 100, "10.0.0.1");
         ByteBuffer toGroup = ByteBuffer.allocate(64);
         ByteBuffer toPeer = ByteBuffer.allocate(64);
@@ -90,7 +90,7 @@ class AdvertisementWriterTest {
 
     /** As some routers want it: RFC 9568 section 5.2.8. */
     @Test
-    void aChecksumWithoutThePseudoHeaderIsTheSameToEachDestination() {
+    void checksumWithoutPseudoHeaderIgnoresDestination() {
         Advertisement advertisement = new Advertisement(
                 VrrpVersion.V3,
                 51,

@@ -94,7 +94,7 @@ class HmacAuthenticationTest {
 
     @ParameterizedTest
     @FieldSource("IMAGES")
-    void whatOthersSignedIsBelieved(String source, String destination, HmacKey key, String message, String trailer) {
+    void acceptsReferenceSignatures(String source, String destination, HmacKey key, String message, String trailer) {
         ByteBuffer packet = ByteBuffer.wrap(HEX.parseHex(message + trailer));
         assertThat(read(packet, source, destination)).isNull();
         HmacAuthentication authentication = of(key, HmacMode.ENFORCE, HmacSettings.MONOTONIC, reader);
@@ -106,7 +106,7 @@ class HmacAuthenticationTest {
 
     @ParameterizedTest
     @FieldSource("IMAGES")
-    void whatWeSignIsTheSameToTheByte(String source, String destination, HmacKey key, String message, String trailer) {
+    void signsSameBytesAsReference(String source, String destination, HmacKey key, String message, String trailer) {
         byte[] expected = HEX.parseHex(message + trailer);
         ByteBuffer packet = ByteBuffer.allocateDirect(3 + expected.length).order(ByteOrder.LITTLE_ENDIAN);
         packet.position(3).put(HEX.parseHex(message)).position(3);
@@ -143,7 +143,7 @@ class HmacAuthenticationTest {
             36, HMAC_BAD
             51, HMAC_BAD
             """)
-    void aChangedByteIsNoticed(int offset, RejectReason expected) {
+    void detectsChangedByte(int offset, RejectReason expected) {
         byte[] image = draftIpv6();
         image[offset] ^= 1;
         ByteBuffer packet = ByteBuffer.wrap(image);
@@ -153,7 +153,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void theSourceAndTheVirtualRouterArePartOfTheSignature() {
+    void signatureCoversSourceAndVirtualRouter() {
         ByteBuffer packet = ByteBuffer.wrap(draftIpv6());
         HmacAuthentication another = new HmacAuthentication(
                 new HmacSettings(List.of(KEY), 1, HmacMode.ENFORCE, 0), IpFamily.IPV6, VrrpVersion.V3, 52);
@@ -170,7 +170,7 @@ class HmacAuthenticationTest {
         "PERMISSIVE,  28,  , HMAC_BAD",
         "ENFORCE,     28, HMAC_MISSING, HMAC_BAD"
     })
-    void theModeSaysWhatIsSentAndWhatIsDemanded(
+    void modeControlsSigningAndVerification(
             HmacMode mode, int trailerLength, @Nullable RejectReason unsigned, RejectReason forged) {
         HmacAuthentication authentication =
                 new HmacAuthentication(new HmacSettings(List.of(KEY), 1, mode, 0), IpFamily.IPV6, VrrpVersion.V3, 51);
@@ -186,7 +186,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void receiveOnlyLeavesThePacketAlone() {
+    void leavesPacketUnsignedInReceiveOnlyMode() {
         HmacAuthentication authentication = new HmacAuthentication(
                 new HmacSettings(List.of(KEY), 1, HmacMode.RECEIVE_ONLY, 5), IpFamily.IPV6, VrrpVersion.V3, 51);
         ByteBuffer message = ByteBuffer.wrap(draftIpv6()).limit(24);
@@ -197,7 +197,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void aRouterWithoutTrailersRefusesThemOnTheirLength() {
+    void routerWithoutHmacRejectsTrailerByLength() {
         ByteBuffer packet = ByteBuffer.wrap(draftIpv6());
 
         assertThat(reader.read(packet, IpFamily.IPV6, SENDER.high(), SENDER.low(), PEER.high(), PEER.low(), false))
@@ -209,7 +209,7 @@ class HmacAuthenticationTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 8, 27, 29, 56})
-    void anyOtherLengthIsStillWrong(int extra) {
+    void rejectsOtherLengths(int extra) {
         byte[] message = Arrays.copyOf(HEX.parseHex("3133c80100644402c0000264"), 12 + extra);
 
         assertThat(read(ByteBuffer.wrap(message), "198.51.100.10", "224.0.0.18"))
@@ -217,7 +217,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void keysAreRotatedWithoutARefusal() {
+    void rotatesKeysWithoutRejections() {
         HmacKey next = new HmacKey(2, bytes(50, 48));
         HmacAuthentication old = authentication(List.of(KEY), 1);
         HmacAuthentication both = authentication(List.of(KEY, next), 1);
@@ -235,7 +235,7 @@ class HmacAuthenticationTest {
 
     @ParameterizedTest
     @CsvSource({"-6, HMAC_STALE", "-5,", "0,", "5,", "6, HMAC_STALE", "100000, HMAC_STALE"})
-    void aPacketOutsideTheWindowIsStale(int offset, @Nullable RejectReason expected) {
+    void rejectsPacketOutsideWindowAsStale(int offset, @Nullable RejectReason expected) {
         assertThat(verify(enforce(5), signed(enforce(5), NOW + offset), SENDER, NOW))
                 .isEqualTo(expected);
     }
@@ -243,7 +243,7 @@ class HmacAuthenticationTest {
     /** A host that boots in the past, one whose clock is ahead, and one that went back, in either mode. */
     @ParameterizedTest
     @CsvSource({"5, -3600, HMAC_STALE", "5, 3600, HMAC_STALE", "5, -1700000000, HMAC_STALE", "0, -3600, HMAC_REPLAY"})
-    void whoeverAnswersLivesWhateverTheClocksShow(int window, int senderIsAhead, RejectReason refusal) {
+    void acceptsAnswerToChallengeDespiteClockSkew(int window, int senderIsAhead, RejectReason refusal) {
         HmacAuthentication master = enforce(window);
         HmacAuthentication backup = enforce(window);
         HmacAuthentication third = enforce(window);
@@ -279,7 +279,7 @@ class HmacAuthenticationTest {
      * asks each time, and nothing passes for an advert.
      */
     @Test
-    void noRecordingPassesForALivingMaster() {
+    void neverTakesReplayForLiveMaster() {
         SplittableRandom random = new SplittableRandom(11);
         HmacAuthentication master = enforce(5);
         HmacAuthentication backup = enforce(5);
@@ -309,7 +309,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void aFloodOfRecordedQuestionsIsNotAnsweredAndHidesNoNewOne() {
+    void ignoresReplayedChallengesButAnswersNewOnes() {
         HmacAuthentication master = enforce(5);
         HmacAuthentication backup = enforce(5);
         backup.ask(1);
@@ -332,7 +332,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void withoutAWindowOnlyGrowthCounts() {
+    void requiresOnlyGrowingSequenceWithoutWindow() {
         HmacAuthentication receiver = enforce(HmacSettings.MONOTONIC);
 
         assertThat(verify(receiver, signed(enforce(5), NOW - 1_000_000), SENDER, NOW))
@@ -343,7 +343,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void eachSenderHasItsOwnSequence() {
+    void tracksSequencePerSender() {
         HmacAuthentication receiver = enforce(5);
         assertThat(verify(receiver, signed(enforce(5), SENDER, NOW + 3), SENDER, NOW))
                 .isNull();
@@ -355,7 +355,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void aForgeryDoesNotMoveTheSendersSequence() {
+    void forgeryDoesNotAdvanceSequence() {
         HmacAuthentication receiver = enforce(5);
         ByteBuffer forged = signed(enforce(5), NOW + 5);
         forged.put(forged.limit() - 1, (byte) ~forged.get(forged.limit() - 1));
@@ -366,7 +366,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void whenThereAreTooManySendersTheOneSilentForLongestIsForgotten() {
+    void evictsLongestSilentSenderWhenFull() {
         ReplayGuard guard = new ReplayGuard();
         for (int sender = 0; sender < ReplayGuard.SENDERS; sender++) {
             assertThat(guard.advances(0, sender, 100, 0, 0)).isTrue();
@@ -380,7 +380,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void ourSequenceGrowsWhateverTheClockDoes() {
+    void sequenceGrowsDespiteClockChanges() {
         HmacAuthentication sender = enforce(HmacSettings.MONOTONIC);
         SplittableRandom random = new SplittableRandom(7);
         long last = sequence(signed(sender, NOW));
@@ -392,7 +392,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void aSenderWhoseClockWasAheadIsHeardAgainOnceItIsMended() {
+    void acceptsSenderAgainAfterItsClockIsCorrected() {
         HmacAuthentication sender = enforce(5);
         HmacAuthentication receiver = enforce(5);
         assertThat(verify(receiver, signed(sender, NOW + 3600), SENDER, NOW + 3600))
@@ -406,7 +406,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void aSmallStepBackKeepsTheSequenceGrowing() {
+    void sequenceGrowsAfterSmallClockStepBack() {
         HmacAuthentication sender = enforce(5);
         long before = sequence(signed(sender, NOW + 3));
 
@@ -415,7 +415,7 @@ class HmacAuthenticationTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0x7FFF_FFFFL, 0xFFFF_FFFFL})
-    void sequencesGoOnWhereTheSecondsWrap(long seconds) {
+    void sequenceSurvivesWrapOfSeconds(long seconds) {
         HmacAuthentication sender = enforce(5);
         HmacAuthentication receiver = enforce(5);
 
@@ -427,18 +427,18 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void aFirstSequenceAfter2038IsSigned() {
+    void signsFirstSequenceAfter2038() {
         assertThat(sequence(signed(enforce(0), 0x9000_0000L)) >>> 32).isEqualTo(0x9000_0000L);
     }
 
     @ParameterizedTest
     @CsvSource({"10000000, 5", "1000000000, 5", "2000000000, 6", "2010000000, 7", "255000000000, 300"})
-    void theWindowIsThreeIntervals(long intervalNanos, int seconds) {
+    void windowSpansThreeIntervals(long intervalNanos, int seconds) {
         assertThat(HmacSettings.defaultWindowSeconds(intervalNanos)).isEqualTo(seconds);
     }
 
     @Test
-    void wrongKeysAreRefusedAndNotQuoted() {
+    void rejectsInvalidKeysWithoutQuotingThem() {
         String secret = "0123456789012345678901234567890g";
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new HmacKey(0, SECRET))
@@ -460,7 +460,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void wrongSettingsAreRefused() {
+    void rejectsInvalidSettings() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new HmacSettings(List.of(KEY, KEY), 1, HmacMode.ENFORCE, 5))
                 .withMessageContaining("an id of its own, not [1, 1]");
@@ -476,7 +476,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void secretsAreNotShown() {
+    void hidesSecrets() {
         HmacKey key = HmacKey.parse(3, "a secret that nobody else may see");
         HmacSettings settings = new HmacSettings(List.of(key), 3, HmacMode.ENFORCE, 5);
 
@@ -488,7 +488,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void randomBytesAreNeverBelieved() {
+    void rejectsRandomBytes() {
         SplittableRandom random = new SplittableRandom(42);
         HmacAuthentication receiver = enforce(HmacSettings.MONOTONIC);
         for (int i = 0; i < 20_000; i++) {
@@ -509,7 +509,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void whatAllocationIsLeftIsTheDigests() {
+    void allocatesOnlyDigests() {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         HmacAuthentication sender = enforce(5);
         HmacAuthentication receiver = enforce(5);

@@ -27,7 +27,7 @@ class Ipv4HeaderTest {
 
     @ParameterizedTest
     @FieldSource("CAPTURES")
-    void leadsToTheMessage(Capture capture) {
+    void locatesPayload(Capture capture) {
         ByteBuffer datagram = ByteBuffer.wrap(capture.packet());
 
         assertThat(header.read(datagram, 255)).isNull();
@@ -39,7 +39,7 @@ class Ipv4HeaderTest {
     }
 
     @Test
-    void readsWhatItWrites() {
+    void roundTripsHeader() {
         IpAddress source = IpAddress.parse("192.0.2.254");
         IpAddress destination = IpAddress.parse("224.0.0.18");
         ByteBuffer datagram =
@@ -59,7 +59,7 @@ class Ipv4HeaderTest {
     }
 
     @Test
-    void stepsOverOptionsAndCutsPaddingInADirectLittleEndianBuffer() {
+    void skipsOptionsAndPaddingInDirectBuffer() {
         byte[] packet = CAPTURE.packet();
         ByteBuffer datagram =
                 ByteBuffer.allocateDirect(128).order(ByteOrder.LITTLE_ENDIAN).position(5);
@@ -87,7 +87,7 @@ class Ipv4HeaderTest {
 
     @ParameterizedTest
     @FieldSource("REFUSED")
-    void refusesWithANamedReason(RejectReason reason, UnaryOperator<byte[]> change) {
+    void rejectsWithReason(RejectReason reason, UnaryOperator<byte[]> change) {
         ByteBuffer datagram = ByteBuffer.wrap(change.apply(CAPTURE.packet()));
         int limit = datagram.limit();
 
@@ -97,20 +97,20 @@ class Ipv4HeaderTest {
     }
 
     @Test
-    void dontFragmentIsNoFragment() {
+    void acceptsDontFragmentFlag() {
         assertThat(header.read(ByteBuffer.wrap(set(6, 0x40).apply(CAPTURE.packet())), 255))
                 .isNull();
     }
 
     @Test
-    void theCallerSaysWhichTtlIsEnough() {
+    void acceptsCallersMinimumTtl() {
         assertThat(header.read(ByteBuffer.wrap(set(8, 200).apply(CAPTURE.packet())), 200))
                 .isNull();
         assertThat(header.ttl()).isEqualTo(200);
     }
 
     @Test
-    void neverThrowsOnRandomBytesAndNeverLeavesTheDatagram() {
+    void staysInBoundsAndNeverThrowsOnRandomBytes() {
         Random random = new Random(20);
         for (int i = 0; i < 100_000; i++) {
             byte[] bytes = new byte[random.nextInt(64)];

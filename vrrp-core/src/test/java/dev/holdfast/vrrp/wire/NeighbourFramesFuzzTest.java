@@ -33,7 +33,7 @@ class NeighbourFramesFuzzTest {
 
     @MethodSource("frames")
     @FuzzTest
-    void aFrameIsReadByTheFormatsOffsetsOrNotAtAll(byte[] bytes) {
+    void readsFrameAtStandardOffsetsOrRejectsIt(byte[] bytes) {
         ByteBuffer frame = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).asReadOnlyBuffer();
         Optional<ArpFrame.Message> read = ArpFrame.parse(frame);
         assertThat(frame.position()).isZero();
@@ -68,7 +68,7 @@ class NeighbourFramesFuzzTest {
 
     @MethodSource("claims")
     @FuzzTest
-    void aNeighborAdvertisementAddsUpWhateverItSays(byte[] input) {
+    void neighborAdvertisementAlwaysHasValidChecksum(byte[] input) {
         if (input.length < 23) {
             return;
         }

@@ -19,20 +19,20 @@ class NeighbourFramesTest {
     private static final IpAddress VIP = IpAddress.parse("10.77.0.103");
 
     @Test
-    void theGratuitousRequestIsKeepalivedsByteForByte() {
+    void writesSameGratuitousRequestAsKeepalived() {
         // keepalived 2.2.7
         assertThat(hex(ArpFrame.gratuitousRequest(MAC, VIP)))
                 .isEqualTo("ffffffffffff6a9928b47cb7080600010800060400016a9928b47cb70a4d0067ffffffffffff0a4d0067");
     }
 
     @Test
-    void theGratuitousReplyNamesItsSenderAsTheTargetToo() {
+    void gratuitousReplyHasSenderAsTarget() {
         assertThat(hex(ArpFrame.gratuitousReply(MAC, VIP)))
                 .isEqualTo("ffffffffffff6a9928b47cb7080600010800060400026a9928b47cb70a4d00676a9928b47cb70a4d0067");
     }
 
     @Test
-    void theProbeClaimsNoAddress() {
+    void probeHasNoSenderAddress() {
         assertThat(hex(ArpFrame.probe(MAC, VIP)))
                 .isEqualTo("ffffffffffff6a9928b47cb7080600010800060400016a9928b47cb7000000000000000000000a4d0067");
     }
@@ -47,13 +47,13 @@ class NeighbourFramesTest {
                 + "6a9928b47cb786dd6000000000203afffd000000000000000000000000000054ff020000000000000000000000000001"
                 + "88004bf120000000fd00000000000000000000000000005402016a9928b47cb7"
     })
-    void theNeighborAdvertisementIsKeepalivedsByteForByte(String vip, String frame) {
+    void writesSameNeighborAdvertisementAsKeepalived(String vip, String frame) {
         assertThat(hex(NeighborDiscovery.unsolicitedAdvertisement(MAC, IpAddress.parse(vip), false)))
                 .isEqualTo(frame);
     }
 
     @Test
-    void aRouterSaysThatItIsOne() {
+    void setsRouterFlag() {
         byte[] frame = NeighborDiscovery.unsolicitedAdvertisement(MAC, IpAddress.parse("fd00::54"), true);
 
         assertThat(frame[58]).isEqualTo((byte) 0xA0);
@@ -62,7 +62,7 @@ class NeighbourFramesTest {
     }
 
     @Test
-    void theSolicitationAsksTheGroupOfTheAddress() {
+    void sendsSolicitationToSolicitedNodeGroup() {
         byte[] frame = NeighborDiscovery.Solicitation.request(
                 MAC, IpAddress.parse("fe80::1"), IpAddress.parse("fd00::1:2:3456"));
 
@@ -78,7 +78,7 @@ class NeighbourFramesTest {
     }
 
     @Test
-    void anAdvertisementIsReadFromItsIcmpHeaderOn() {
+    void readsAdvertisementFromIcmpHeader() {
         byte[] frame = NeighborDiscovery.unsolicitedAdvertisement(MAC, IpAddress.parse("fd00::54"), false);
         ByteBuffer icmp = ByteBuffer.wrap(frame, 54, 32).order(ByteOrder.LITTLE_ENDIAN);
 
@@ -98,7 +98,7 @@ class NeighbourFramesTest {
 
     @ParameterizedTest
     @CsvSource({"0, 135", "1, 1", "24, 1", "25, 0", "25, 2"})
-    void whatNamesNoEthernetAddressIsNoClaim(int offset, int value) {
+    void ignoresAdvertisementWithoutEthernetAddress(int offset, int value) {
         byte[] icmp = Arrays.copyOfRange(
                 NeighborDiscovery.unsolicitedAdvertisement(MAC, IpAddress.parse("fd00::54"), false), 54, 86);
         icmp[offset] = (byte) value;
@@ -107,7 +107,7 @@ class NeighbourFramesTest {
     }
 
     @Test
-    void parsingAnAdvertisementNeverThrows() {
+    void advertisementParsingNeverThrows() {
         Random random = new Random(8);
         for (int i = 0; i < 20_000; i++) {
             byte[] bytes = new byte[random.nextInt(100)];
@@ -121,7 +121,7 @@ class NeighbourFramesTest {
     }
 
     @Test
-    void aFrameIsReadBack() {
+    void roundTripsArpFrame() {
         ByteBuffer padded = ByteBuffer.allocate(66).order(ByteOrder.LITTLE_ENDIAN);
         padded.position(6).put(ArpFrame.gratuitousReply(MAC, VIP)).position(6);
 
@@ -139,7 +139,7 @@ class NeighbourFramesTest {
 
     @ParameterizedTest
     @CsvSource({"12, 0x86", "15, 6", "16, 0x86", "18, 8", "19, 16"})
-    void whatIsNotArpForIpv4OverEthernetIsNoArp(int offset, String value) {
+    void ignoresFramesOtherThanIpv4EthernetArp(int offset, String value) {
         byte[] frame = ArpFrame.gratuitousRequest(MAC, VIP);
         frame[offset] = Integer.decode(value).byteValue();
 
@@ -147,7 +147,7 @@ class NeighbourFramesTest {
     }
 
     @Test
-    void parsingNeverThrows() {
+    void arpParsingNeverThrows() {
         Random random = new Random(7);
         byte[] right = ArpFrame.probe(MAC, VIP);
         for (int length = 0; length < right.length; length++) {
@@ -161,7 +161,7 @@ class NeighbourFramesTest {
     }
 
     @Test
-    void theWrongFamilyOrMacIsRefused() {
+    void rejectsWrongFamilyOrMac() {
         IpAddress ipv6 = IpAddress.parse("fd00::54");
 
         assertThatIllegalArgumentException().isThrownBy(() -> ArpFrame.gratuitousRequest(MAC, ipv6));

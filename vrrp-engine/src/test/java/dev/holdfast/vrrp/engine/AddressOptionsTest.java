@@ -52,7 +52,7 @@ class AddressOptionsTest extends TwoEngines {
     }
 
     @Test
-    void theKernelHasAllOptionsAlsoAfterRenewals() {
+    void keepsAllOptionsAcrossRenewals() {
         VipAddress vip = VipAddress.parse(VIP + "/24")
                 .with(options(Optional.of("eth1:vip"), 253, Optional.of(IpAddress.parse("10.78.0.255")), false));
         VipAddress plain =
@@ -79,7 +79,7 @@ class AddressOptionsTest extends TwoEngines {
     }
 
     @Test
-    void anIpv6HostAddressIsHeldDeprecated() {
+    void holdsIpv6HostAddressAsDeprecated() {
         net.enableIpv6(11);
         Engines.apply(
                         one,
@@ -94,7 +94,7 @@ class AddressOptionsTest extends TwoEngines {
     }
 
     @Test
-    void itIsPutBackAndAnnouncedOnItsOwnDevice() {
+    void restoresAndAnnouncesAddressOnItsDevice() {
         Engines.apply(
                         one,
                         List.of(spec().v3(TENTH)
@@ -114,7 +114,7 @@ class AddressOptionsTest extends TwoEngines {
     }
 
     @Test
-    void aReloadMovesAnAddressToAnotherDevice() {
+    void reloadMovesAddressToAnotherDevice() {
         Engines.apply(one, List.of(spec().v3(TENTH).addresses(VIP + "/24").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
@@ -130,7 +130,7 @@ class AddressOptionsTest extends TwoEngines {
     }
 
     @Test
-    void aDeviceThatIsDownOrMissingIsAFault() {
+    void faultsIfDeviceIsDownOrMissing() {
         Engines.apply(one, List.of(spec().v3(TENTH).priority(200).and(onEth1()).build()))
                 .join();
         Engines.apply(two, List.of(spec().v3(TENTH).and(onEth1()).build())).join();
@@ -151,7 +151,7 @@ class AddressOptionsTest extends TwoEngines {
     }
 
     @Test
-    void whoLosesAnAddresssDeviceResignsOnItsOwnInterface() {
+    void resignsOnOwnInterfaceWhenAddressDeviceIsLost() {
         Engines.apply(one, List.of(spec().priority(200).and(onEth1()).build())).join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, List.of(spec().and(onEth1()).build())).join();
@@ -162,7 +162,7 @@ class AddressOptionsTest extends TwoEngines {
     }
 
     @Test
-    void aDeviceThatIsNotTrackedIsToldOfAndWaitedFor() {
+    void reportsAndAwaitsUntrackedDevice() {
         net.on(11, "ip link del eth1");
         Engines.apply(one, List.of(spec().v3(TENTH).and(untracked()).build())).join();
         awaitState(one, VrrpState.MASTER);
@@ -177,7 +177,7 @@ class AddressOptionsTest extends TwoEngines {
     }
 
     @Test
-    void anotherHolderOnTheDeviceIsAConflict() {
+    void reportsConflictOnAddressDevice() {
         Engines.apply(one, List.of(spec().v3(TENTH).and(onEth1()).build())).join();
         awaitState(one, VrrpState.MASTER);
         net.on(13, "ip addr add " + VIP + "/24 dev eth1");

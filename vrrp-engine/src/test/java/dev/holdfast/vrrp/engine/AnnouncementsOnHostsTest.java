@@ -33,7 +33,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aTakeOverIsAnnouncedInBothFormsAndAsOftenAsConfigured() {
+    void announcesTakeOverInBothFormsAsOftenAsConfigured() {
         try (Tap tap = new Tap(net, 13, IpFamily.IPV4, List.of(VIP))) {
             Engines.apply(
                             one,
@@ -50,7 +50,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void neighboursThatWereToldSomethingElseByAHostThatIsGoneAreMendedByTheRefresh() {
+    void refreshCorrectsStaleNeighbourEntries() {
         Engines.apply(
                         one,
                         List.of(spec().v3(TENTH)
@@ -67,7 +67,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void manyAddressesAtOnceKeepToTheLimitAndNoneIsLeftOut() {
+    void announcesAllAddressesWithinRateLimit() {
         int instances = 60;
         int limit = 100;
         int repeat = 2;
@@ -113,7 +113,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void twoOnAnInterfaceKeepTheirDistance() {
+    void spacesAnnouncementsOnOneInterface() {
         List<String> vips = List.of("fd00:77::101", "fd00:77::102", "fd00:77::103");
         try (Tap tap = new Tap(net, 13, IpFamily.IPV6, vips)) {
             long start = System.nanoTime();
@@ -141,7 +141,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void whatStillWaitsWhenTheRoleIsLostIsNotSaid() {
+    void dropsPendingAnnouncementsWhenRoleIsLost() {
         List<String> vips =
                 IntStream.range(0, 40).mapToObj(i -> "10.77.0." + (100 + i)).toList();
         String[] addresses = vips.stream().map(vip -> vip + "/24").toArray(String[]::new);

@@ -20,7 +20,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheFfiPackageLinksNativeCode() {
+    void onlyFfiPackageLinksNativeCode() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("dev.holdfast.vrrp.engine.ffi")
@@ -31,7 +31,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void theProtocolKnowsNothingOfTheEngine() {
+    void protocolDoesNotDependOnEngine() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("dev.holdfast.vrrp.engine..")
@@ -42,7 +42,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void thePartsBelowTheEngineKnowNothingOfItAndLittleOfEachOther() {
+    void lowerPackagesKeepToTheirLayers() {
         noClasses()
                 .that()
                 .resideInAnyPackage("..engine.ffi", "..engine.raw", "..engine.netlink")
@@ -67,7 +67,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void nettyIsKnownToTheEventLoopAlone() {
+    void onlyEventLoopUsesNetty() {
         noClasses()
                 .that()
                 .haveNameNotMatching("dev\\.holdfast\\.vrrp\\.engine\\.loop\\.EngineLoop(\\$.*)?")

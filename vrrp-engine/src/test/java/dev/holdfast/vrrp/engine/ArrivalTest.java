@@ -90,7 +90,7 @@ class ArrivalTest {
 
     @ParameterizedTest
     @EnumSource(IpFamily.class)
-    void aDatagramThatWaitedForAMomentArrivedBefore(IpFamily family) throws Exception {
+    void backdatesBrieflyQueuedDatagram(IpFamily family) throws Exception {
         Passage passage = passage(family, A_MOMENT);
         // Never earlier than it was sent, however long it took to check: that would be too early a take-over.
         assertThat(passage.arrived()).isBetween(passage.sent(), passage.asked() - MILLI);
@@ -98,7 +98,7 @@ class ArrivalTest {
 
     @ParameterizedTest
     @EnumSource(IpFamily.class)
-    void oneThatWaitedForLongerArrivesNow(IpFamily family) throws Exception {
+    void doesNotBackdateLongQueuedDatagram(IpFamily family) throws Exception {
         Passage passage = passage(family, 20 * MILLI);
         assertThat(passage.arrived()).isEqualTo(passage.asked());
     }

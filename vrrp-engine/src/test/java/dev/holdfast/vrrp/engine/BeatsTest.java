@@ -31,7 +31,7 @@ class BeatsTest extends TwoEngines {
     private static final long LIMIT_NANOS = 30_000_000_000L;
 
     @Test
-    void theyAdvertiseInTwoGroupsHalfAnIntervalApart() throws Exception {
+    void advertisesInTwoGroupsHalfAnIntervalApart() throws Exception {
         Engines.apply(
                         one,
                         IntStream.rangeClosed(1, INSTANCES)

@@ -61,7 +61,7 @@ class DeadMansSwitchTest {
         "V3, 1, 10, 1",
         "V3, 100, 40950, 148"
     })
-    void theAutomaticLifetimeIsTheShortestWholeSecondNotUnderMasterDown(
+    void roundsAutomaticLifetimeUpFromMasterDownInterval(
             VrrpVersion version, int priority, long intervalMillis, long seconds) {
         assertThat(InstanceSpec.automaticVipLifetime(version, priority, Duration.ofMillis(intervalMillis)))
                 .isEqualTo(Duration.ofSeconds(seconds));
@@ -69,7 +69,7 @@ class DeadMansSwitchTest {
 
     @ParameterizedTest
     @CsvSource({"KILL", "STOP"})
-    void aKilledOrStoppedMasterLosesTheAddress(String signal) throws IOException {
+    void addressExpiresWhenMasterIsKilledOrStopped(String signal) throws IOException {
         Process master = EngineProcess.start(net, 11, folder.resolve("log"), 100, 200);
         await().until(() -> net.hasAddress(11, VIP));
         TestNet.run("kill -" + signal + " " + master.pid());
@@ -78,7 +78,7 @@ class DeadMansSwitchTest {
     }
 
     @Test
-    void aLivingMasterKeepsTheAddressForMoreThanItsLifetime() {
+    void liveMasterKeepsAddressBeyondLifetime() {
         try (VrrpEngine engine = net.engine(11, told)) {
             Engines.apply(engine, List.of(spec().v3(TENTH).build())).join();
             awaitMaster(engine);
@@ -92,7 +92,7 @@ class DeadMansSwitchTest {
     }
 
     @Test
-    void aRenewalNeverBringsBackWhatWasReleased() {
+    void renewalNeverRestoresReleasedAddress() {
         try (VrrpEngine engine = net.engine(11, told)) {
             Engines.apply(engine, List.of(spec().v3(TENTH).build())).join();
             awaitMaster(engine);
@@ -104,7 +104,7 @@ class DeadMansSwitchTest {
     }
 
     @Test
-    void aReloadTurnsTheLifetimeOffAndOnAgain() {
+    void reloadTogglesLifetime() {
         try (VrrpEngine engine = net.engine(11, told)) {
             Engines.apply(
                             engine,
@@ -130,7 +130,7 @@ class DeadMansSwitchTest {
     }
 
     @Test
-    void anOwnersOwnAddressStaysForEver() {
+    void ownersOwnAddressNeverExpires() {
         try (VrrpEngine engine = net.engine(11, told)) {
             Engines.apply(
                             engine,

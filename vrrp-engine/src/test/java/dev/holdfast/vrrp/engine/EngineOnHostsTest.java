@@ -51,7 +51,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void theHigherPriorityHoldsTheAddressAndTheOtherDoesNot() {
+    void onlyHigherPriorityHoldsAddress() {
         electFirst();
         assertThat(net.hasAddress(11, VIP)).isTrue();
         assertThat(net.hasAddress(12, VIP)).isFalse();
@@ -64,7 +64,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aSilentCutMovesTheAddressAndMendingGivesItBack() {
+    void movesAddressOnSilentCutAndBackOnRepair() {
         electFirst();
         net.cut(11, true);
         awaitState(two, VrrpState.MASTER);
@@ -78,7 +78,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aPlannedStopHandsOverAtOnceAndLeavesNothingBehind() {
+    void plannedStopHandsOverAndCleansUp() {
         electFirst();
         one.stop().join();
         awaitState(two, VrrpState.MASTER);
@@ -88,7 +88,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void neighboursLearnTheNewHolderAtOnce() {
+    void neighboursLearnNewHolderImmediately() {
         electFirst();
         net.on(13, "ip neigh replace " + VIP + " lladdr 02:00:0a:4d:00:0b dev eth0 nud stale");
         net.cut(11, true);
@@ -97,7 +97,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anAddressThatSomebodyRemovesIsPutBack() {
+    void restoresRemovedAddress() {
         electWithoutRenewals();
         net.on(11, "ip addr del 10.77.0.100/24 dev eth0");
         await().until(() -> net.hasAddress(11, VIP));
@@ -109,7 +109,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anAddressThatSomebodyRemovesAgainAndAgainIsPutBackOnceASecond() {
+    void restoresRepeatedlyRemovedAddressOncePerSecond() {
         electWithoutRenewals();
         long beforeTheLastAtOnce = 0;
         for (int i = 0; i < AddressRepairLimit.AT_ONCE; i++) {
@@ -126,7 +126,7 @@ class EngineOnHostsTest extends TwoEngines {
 
     @ParameterizedTest
     @ValueSource(ints = {100, 50})
-    void aReloadMovesAnAddressFromALaterInstanceToAnEarlierOne(int priorityOfTheSecond) {
+    void reloadMovesAddressToEarlierInstance(int priorityOfTheSecond) {
         Engines.apply(
                         one,
                         List.of(
@@ -161,7 +161,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aRoleThatComesBackInAHandOverIsAnnouncedAnew() {
+    void announcesAgainWhenRoleReturnsDuringHandOver() {
         AnnounceSpec noAnswers = new AnnounceSpec(
                 1,
                 Duration.ZERO,
@@ -203,7 +203,7 @@ class EngineOnHostsTest extends TwoEngines {
 
     /** As keepalived has it: each has its own peers, and hears them alone. */
     @Test
-    void oneVirtualRouterIdServesInstancesWithOtherPeers() {
+    void sharesRouterIdBetweenInstancesWithDifferentPeers() {
         Engines.apply(
                         one,
                         List.of(
@@ -239,7 +239,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anInterfaceThatGetsAnotherNameKeepsNoAddress() {
+    void removesAddressFromRenamedInterface() {
         Engines.apply(one, List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
@@ -252,14 +252,14 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anAddressThatSomebodyAddsToABackupIsRemoved() {
+    void removesAddressAddedToBackup() {
         electFirst();
         net.on(12, "ip addr add 10.77.0.100/32 dev eth0");
         await().until(() -> !net.hasAddress(12, VIP));
     }
 
     @Test
-    void anAddressLeftBehindByAKilledRunIsRemovedAtTheStart() {
+    void removesLeftoverAddressAtStart() {
         net.on(12, "ip addr add 10.77.0.100/24 dev eth0");
         Engines.apply(two, List.of(spec().build())).join();
         assertThat(net.hasAddress(12, VIP)).isFalse();
@@ -267,7 +267,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anOwnersOwnAddressIsAdoptedAndStays() {
+    void adoptsAndKeepsOwnersOwnAddress() {
         Engines.apply(one, List.of(spec().priority(255).addresses("10.77.0.11").build()))
                 .join();
         assertThat(status(one).state()).isEqualTo(VrrpState.MASTER);
@@ -277,7 +277,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anOwnersFloatingAddressIsReleased() {
+    void releasesOwnersFloatingAddress() {
         Engines.apply(one, List.of(spec().priority(255).build())).join();
         assertThat(net.hasAddress(11, VIP)).isTrue();
         one.stop().join();
@@ -285,7 +285,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anOwnersAddressOfAnEarlierRunIsKnownAsOurs() {
+    void recognizesOwnersAddressFromEarlierRun() {
         InstanceSpec owner = spec().priority(255).build();
         Engines.apply(one, List.of(owner)).join();
         // It finds the address there, as a run after a crash does, and must not take it for the host's own.
@@ -298,7 +298,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aLinkThatGoesDownIsAFaultUntilItIsBack() {
+    void faultsWhileLinkIsDown() {
         electFirst();
         net.on(11, "ip link set eth0 down");
         awaitState(one, VrrpState.FAULT);
@@ -313,7 +313,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aLinkThatLosesItsCarrierIsAFault() {
+    void faultsOnCarrierLoss() {
         electFirst();
         net.carrier(11, false);
         awaitState(one, VrrpState.FAULT);
@@ -323,7 +323,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anInterfaceThatIsDeletedAndMadeAgainServesAgain() {
+    void recoversOnRecreatedInterface() {
         electFirst();
         net.unplug(11);
         awaitState(one, VrrpState.FAULT);
@@ -336,7 +336,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anInterfaceThatAppearsLaterIsWaitedFor() {
+    void waitsForMissingInterface() {
         Engines.apply(one, List.of(spec().on("late0").v3(TENTH).build())).join();
         assertThat(status(one).state()).isEqualTo(VrrpState.FAULT);
         net.on(11, "ip link add late0 type veth peer name late1");
@@ -349,7 +349,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aConfiguredSourceThatIsNotHereIsAFaultUntilItIs() {
+    void faultsWhileSourceAddressIsMissing() {
         Engines.apply(one, List.of(spec().v3(TENTH).source("10.77.0.99").build()))
                 .join();
         assertThat(status(one).faults()).containsExactly("source address 10.77.0.99 is not on this host");
@@ -360,7 +360,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aFailedTrackerIsAFaultAndWeightsMoveTheRole() {
+    void failedTrackerFaultsAndWeightsMoveRole() {
         electFirst();
         one.track("VI_1", new EffectivePriority(200, List.of("apiserver"))).join();
         assertThat(status(one).state()).isEqualTo(VrrpState.FAULT);
@@ -374,7 +374,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void unicastPeersElectAndStrangersAreRefused() {
+    void electsAmongUnicastPeersAndRejectsStrangers() {
         Engines.apply(
                         one,
                         List.of(spec().priority(200)
@@ -403,7 +403,7 @@ class EngineOnHostsTest extends TwoEngines {
 
     /** A DHCP client that loses its lease makes up an address. The peers would neither hear it nor send to it. */
     @Test
-    void aUnicastRouterDoesNotSendFromAnAddressThatItsPeersDoNotKnow() {
+    void sendsUnicastOnlyFromAddressKnownToPeers() {
         Engines.apply(one, List.of(spec().v3(TENTH).unicast("10.77.0.12").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
@@ -434,7 +434,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anEmptyListOfPeersSaysNothing() {
+    void sendsNothingWithEmptyPeerList() {
         Engines.apply(one, List.of(spec().priority(200).v3(TENTH).unicast().build()))
                 .join();
         Engines.apply(two, List.of(spec().priority(100).v3(TENTH).build())).join();
@@ -445,7 +445,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aWrongPasswordIsRefusedAndCounted() {
+    void rejectsAndCountsWrongPassword() {
         Engines.apply(one, List.of(spec().priority(255).pass("right").build())).join();
         Engines.apply(two, List.of(spec().priority(100).pass("wrong").build())).join();
         await().untilAsserted(() -> assertThat(status(two).rejected()).containsKey(RejectReason.AUTH_DATA));
@@ -453,7 +453,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anUnknownVirtualRouterIdIsCountedForTheInterface() {
+    void countsUnknownRouterIdPerInterface() {
         Engines.apply(one, List.of(spec().priority(255).vrid(7).build())).join();
         Engines.apply(two, List.of(spec().build())).join();
         await().untilAsserted(() ->
@@ -461,7 +461,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void whoFloodsWithAdvertsThatAreRefusedIsShutOutAndTheMasterIsHeard() throws Exception {
+    void blocksFloodingSenderAndStillHearsMaster() throws Exception {
         electFirst();
         floodUntilMostIsDropped(two, "10.77.0.13");
         long heard = status(two).advertsReceived();
@@ -472,7 +472,7 @@ class EngineOnHostsTest extends TwoEngines {
 
     /** The kernel drops what seems to come from this host itself; a socket of its own hears it once somebody claims the address. */
     @Test
-    void alsoWhoSeemsToSpeakFromTheVirtualAddress() throws Exception {
+    void blocksFloodFromVirtualAddress() throws Exception {
         electFirst();
         floodUntilMostIsDropped(one, VIP);
         assertThat(status(one).state()).isEqualTo(VrrpState.MASTER);
@@ -514,7 +514,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aReloadKeepsWhatStaysAndMovesWhatChanges() {
+    void reloadAppliesOnlyChanges() {
         InstanceSpec unchanged =
                 spec().name("VI_2").vrid(52).v3(TENTH).addresses("10.77.0.102").build();
         Engines.apply(one, List.of(spec().v3(TENTH).build(), unchanged)).join();
@@ -551,7 +551,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void excludedAddressesMoveToo() {
+    void movesExcludedAddresses() {
         Engines.apply(one, List.of(spec().v3(TENTH).excluded("10.77.0.200/24").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
@@ -569,7 +569,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aNewInstanceWithTrackersDoesNotPreemptBeforeTheirFirstResult() {
+    void newInstanceDoesNotPreemptBeforeFirstTrackerResult() {
         Engines.apply(
                         one,
                         List.of(spec().v3(TENTH.multipliedBy(3)).priority(100).build()))

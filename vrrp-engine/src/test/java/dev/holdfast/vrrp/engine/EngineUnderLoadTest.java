@@ -101,7 +101,7 @@ class EngineUnderLoadTest {
     }
 
     @Test
-    void oneAdvertAfterAnotherAllocatesNothing() {
+    void handlesAdvertsWithoutAllocating() {
         Engines.apply(one, many(200)).join();
         await().until(() -> one.status().join().stream().allMatch(s -> s.state() == VrrpState.MASTER));
         Engines.apply(two, many(100)).join();
@@ -122,7 +122,7 @@ class EngineUnderLoadTest {
     }
 
     @Test
-    void garbageIsCountedAndTheRoleStays() {
+    void countsGarbageAndKeepsRole() {
         InstanceSpec master = spec().v3(Duration.ofMillis(100)).build();
         Engines.apply(one, List.of(master)).join();
         await().until(() -> one.status().join().getFirst().state() == VrrpState.MASTER);
@@ -144,7 +144,7 @@ class EngineUnderLoadTest {
     /** The forger has no key, or sits behind a router. It uses the address of a host that was silent so far. */
     @ParameterizedTest
     @CsvSource({"true, 255", "false, 254"})
-    void aForgedFloodDoesNotShutOutTheHostItSeemsToComeFrom(boolean signed, int ttl) {
+    void forgedFloodDoesNotBlockSpoofedHost(boolean signed, int ttl) {
         SpecBuilder spec = (signed ? spec().signed() : spec()).v3(Duration.ofMillis(100));
         Engines.apply(one, List.of(spec.priority(100).build())).join();
         TwoEngines.awaitState(one, VrrpState.MASTER);

@@ -75,7 +75,7 @@ class HandOverOnHostsTest {
     }
 
     @Test
-    void theSuccessorIsNamedAndObeyedAlthoughItsPriorityIsLower() {
+    void namesAndFollowsLowerPrioritySuccessor() {
         elect(router(200), router(100));
 
         HandOverResult result = handOver(one);
@@ -100,7 +100,7 @@ class HandOverOnHostsTest {
     }
 
     @Test
-    void aReloadOfWhatIsUnchangedEndsTheObedience() {
+    void unchangedReloadResumesPreemption() {
         elect(router(200), router(100));
         handOver(one);
 
@@ -111,7 +111,7 @@ class HandOverOnHostsTest {
     }
 
     @Test
-    void aSuccessorThatDiesGivesTheRoleBack() {
+    void retakesRoleWhenSuccessorDies() {
         elect(router(200), router(100));
         handOver(one);
 
@@ -122,7 +122,7 @@ class HandOverOnHostsTest {
     }
 
     @Test
-    void withNobodyToFollowTheAddressesNeverLeave() {
+    void keepsAddressesWithoutSuccessor() {
         Engines.apply(one, List.of(router(200).build())).join();
         awaitState(one, VrrpState.MASTER);
         int before = first.transitions.size();
@@ -144,7 +144,7 @@ class HandOverOnHostsTest {
     }
 
     @Test
-    void whoIsNotMasterHasNothingToHandOver() {
+    void hasNothingToHandOverUnlessMaster() {
         elect(router(200), router(100));
 
         assertThat(handOver(two)).isEqualTo(HandOverResult.refused("VI_1", Outcome.NOT_MASTER, VrrpState.BACKUP));
@@ -156,7 +156,7 @@ class HandOverOnHostsTest {
     }
 
     @Test
-    void anAddressOfTheHostItselfStays() {
+    void keepsHostsOwnAddress() {
         net.on(11, "ip addr add " + VIP + "/24 dev eth0");
         Engines.apply(one, List.of(spec().priority(255).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
@@ -166,7 +166,7 @@ class HandOverOnHostsTest {
     }
 
     @Test
-    void whoLeavesHoldsTheAddressesUntilTheOtherHasThem() {
+    void leavingMasterHoldsAddressesUntilSuccessorHasThem() {
         elect(router(200), router(100));
 
         CompletableFuture<Void> gone = one.leave(SOON);
@@ -187,7 +187,7 @@ class HandOverOnHostsTest {
     }
 
     @Test
-    void aBackupThatLeavesSaysNothingOfASuccessor() {
+    void leavingBackupReportsNoSuccessor() {
         Engines.apply(one, List.of(router(200).build())).join();
         Engines.apply(two, List.of(router(100).build())).join();
         awaitState(one, VrrpState.MASTER);
@@ -200,7 +200,7 @@ class HandOverOnHostsTest {
     }
 
     @Test
-    void leavingWithNobodyToFollowEnds() {
+    void finishesLeavingWithoutSuccessor() {
         Engines.apply(one, List.of(router(200).build())).join();
         awaitState(one, VrrpState.MASTER);
 
@@ -211,7 +211,7 @@ class HandOverOnHostsTest {
     }
 
     @Test
-    void leavingDoesNotTakeLongerThanItMay() {
+    void leavesWithinTimeLimit() {
         // An owner, who is MASTER at once; with such an interval it would wait for a successor for half a minute.
         Engines.apply(
                         one,
@@ -227,7 +227,7 @@ class HandOverOnHostsTest {
     }
 
     @Test
-    void aFaultInTheMiddleReleasesAtOnce() {
+    void releasesImmediatelyOnFault() {
         Engines.apply(one, List.of(router(200).build())).join();
         awaitState(one, VrrpState.MASTER);
         CompletableFuture<List<HandOverResult>> ordered = one.handOver(Optional.of("VI_1"));
@@ -240,7 +240,7 @@ class HandOverOnHostsTest {
     }
 
     @Test
-    void ipv6AddressesAreHandedOverToo() {
+    void handsOverIpv6Addresses() {
         net.enableIpv6(11, 12);
         elect(spec().priority(200).ipv6(TENTH), spec().priority(100).ipv6(TENTH));
 

@@ -39,7 +39,7 @@ class Ipv6OnHostsTest extends TwoEngines {
     }
 
     @Test
-    void theHigherPriorityHoldsTheAddressAndSpeaksFromItsLinkLocalOne() {
+    void higherPriorityHoldsAddressAndSendsFromLinkLocal() {
         electFirst();
         assertThat(net.hasIpv6Address(11, VIP)).isTrue();
         assertThat(net.hasIpv6Address(12, VIP)).isFalse();
@@ -55,7 +55,7 @@ class Ipv6OnHostsTest extends TwoEngines {
     }
 
     @Test
-    void theHostsOwnRouteDoesNotGetTheLifetimeOfTheAddress() {
+    void hostRouteDoesNotInheritAddressLifetime() {
         electFirst();
         assertThat(net.on(11, "ip -6 addr show dev eth0 to " + VIP)).contains("valid_lft 1sec");
         assertThat(net.on(11, "ip -6 route show fd00:77::/64"))
@@ -70,7 +70,7 @@ class Ipv6OnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aSilentCutMovesTheAddressAndNeighboursLearnIt() {
+    void movesAddressOnSilentCutAndUpdatesNeighbours() {
         electFirst();
         net.on(13, "ip -6 neigh replace " + VIP + " lladdr 02:00:0a:4d:00:0b dev eth0 nud stale");
         net.cut(11, true);
@@ -83,7 +83,7 @@ class Ipv6OnHostsTest extends TwoEngines {
     }
 
     @Test
-    void bothFamiliesRunSideBySideWithOneRouterId() {
+    void runsBothFamiliesWithOneRouterId() {
         Engines.apply(
                         one,
                         List.of(
@@ -102,7 +102,7 @@ class Ipv6OnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anExcludedIpv6AddressOfAnIpv4InstanceIsAnnouncedToo() {
+    void announcesExcludedIpv6AddressOfIpv4Instance() {
         net.on(13, "ip -6 neigh replace fd00:77::200 lladdr 02:00:0a:4d:00:77 dev eth0 nud stale");
         Engines.apply(one, List.of(spec().v3(TENTH).excluded("fd00:77::200/64").build()))
                 .join();
@@ -111,7 +111,7 @@ class Ipv6OnHostsTest extends TwoEngines {
     }
 
     @Test
-    void unicastPeersElect() {
+    void electsAmongUnicastPeers() {
         Engines.apply(
                         one,
                         List.of(spec().priority(200)
@@ -135,7 +135,7 @@ class Ipv6OnHostsTest extends TwoEngines {
     }
 
     @Test
-    void whatHasPassedARouterOrHasAWrongChecksumIsRefused() {
+    void rejectsRoutedAdvertOrWrongChecksum() {
         Engines.apply(one, List.of(spec().ipv6(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         byte[] wrongChecksum = {
@@ -173,7 +173,7 @@ class Ipv6OnHostsTest extends TwoEngines {
     }
 
     @Test
-    void withoutALinkLocalAddressItIsAFaultUntilThereIsOne() {
+    void faultsWhileLinkLocalAddressIsMissing() {
         net.on(11, "ip -6 addr flush dev eth0 scope link");
         Engines.apply(one, List.of(spec().ipv6(TENTH).build())).join();
         assertThat(status(one).faults())

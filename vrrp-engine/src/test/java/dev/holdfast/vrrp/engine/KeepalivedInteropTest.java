@@ -164,7 +164,7 @@ class KeepalivedInteropTest {
 
     @ParameterizedTest
     @MethodSource("dialects")
-    void takesOverFromASilentKeepalivedAndGivesBack(Dialect dialect) throws IOException {
+    void takesOverFromSilentKeepalivedAndGivesBack(Dialect dialect) throws IOException {
         Process first = startKeepalived(dialect, 150);
         await().until(() -> holds(dialect, 12));
         startOurs(dialect, 100);
@@ -190,7 +190,7 @@ class KeepalivedInteropTest {
 
     /** It speaks from the address that we hold meanwhile. */
     @Test
-    void aKeepalivedThatOwnsTheAddressGetsItBack() throws IOException {
+    void returnsAddressToKeepalivedOwner() throws IOException {
         String own = "10.77.0.12/24";
         startKeepalived(new Dialect("", s -> s, "version 3\nadvert_int 0.1\nmcast_src_ip 10.77.0.12", 100), 255, own);
         Engines.apply(
@@ -208,7 +208,7 @@ class KeepalivedInteropTest {
 
     @ParameterizedTest
     @MethodSource("dialects")
-    void keepalivedObeysUsAndTakesOverWhenWeLeave(Dialect dialect) throws IOException {
+    void keepalivedFollowsAndTakesOverOnLeave(Dialect dialect) throws IOException {
         startOurs(dialect, 150);
         awaitOurs(VrrpState.MASTER);
         startKeepalived(dialect, 100);

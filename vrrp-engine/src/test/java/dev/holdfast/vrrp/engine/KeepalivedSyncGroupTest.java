@@ -115,7 +115,7 @@ class KeepalivedSyncGroupTest {
     }
 
     @Test
-    void bothAddressesGoToKeepalivedWhenOneLinkFailsHereAndComeBack() throws IOException {
+    void movesGroupToKeepalivedAndBackOnLocalLinkFailure() throws IOException {
         startOurs(150);
         awaitOwner(11);
         startKeepalived(100);
@@ -130,7 +130,7 @@ class KeepalivedSyncGroupTest {
     }
 
     @Test
-    void bothAddressesComeHereWhenOneLinkFailsThereAndGoBack() throws IOException {
+    void movesGroupFromKeepalivedAndBackOnRemoteLinkFailure() throws IOException {
         startKeepalived(150);
         await().until(() -> net.hasAddress(12, "10.78.0.100"));
         startOurs(100);

@@ -32,7 +32,7 @@ class MissingRightsTest {
         "-net_admin, 'VRRP can''t run here: addresses of this host cannot be changed: EPERM'",
         "+net_raw, 'started'"
     })
-    void aMissingCapabilityIsNamed(String boundingSet, String expected) throws Exception {
+    void namesMissingCapability(String boundingSet, String expected) throws Exception {
         TestNet.assumePossible();
         assumeTrue(Files.isExecutable(Path.of("/usr/bin/setpriv")), "needs setpriv");
         assertThat(start(boundingSet)).startsWith(expected);

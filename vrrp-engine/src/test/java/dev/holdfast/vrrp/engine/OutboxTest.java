@@ -117,7 +117,7 @@ class OutboxTest {
 
     @ParameterizedTest
     @EnumSource(IpFamily.class)
-    void whatIsPostedLeavesWithTheFlush(IpFamily family) throws Exception {
+    void sendsPostedDatagramsOnFlush(IpFamily family) throws Exception {
         play(family, stage -> {
             for (int vrid = 1; vrid <= 5; vrid++) {
                 stage.post(stage.advert(vrid));
@@ -133,7 +133,7 @@ class OutboxTest {
 
     @ParameterizedTest
     @EnumSource(IpFamily.class)
-    void oneThatFailsIsToldToItsSenderAndDoesNotKeepTheOthers(IpFamily family) throws Exception {
+    void reportsFailureToSenderAndSendsTheRest(IpFamily family) throws Exception {
         play(family, stage -> {
             for (int vrid = 1; vrid <= 6; vrid++) {
                 stage.post(stage.advert(vrid, vrid == 1 || vrid == 4 || vrid == 5 ? NOWHERE : LOOPBACK));
@@ -146,7 +146,7 @@ class OutboxTest {
     }
 
     @Test
-    void theSocketsOfOneOutboxDoNotMix() throws Exception {
+    void keepsSocketsSeparate() throws Exception {
         play(IpFamily.IPV4, stage -> {
             stage.advert(1).post(stage.outbox, stage.sender);
             stage.advert(2).post(stage.outbox, stage.other);
@@ -161,7 +161,7 @@ class OutboxTest {
     /** Groups that come again and again, and now and then other members, another order, more than the outbox has room for. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void whateverGroupsComeAllOfItLeavesInOrder(long seed) throws Exception {
+    void sendsBatchesOfAnySizeInOrder(long seed) throws Exception {
         Random random = new Random(seed);
         play(IpFamily.IPV4, stage -> {
             List<AdvertFrames> frames = new ArrayList<>();

@@ -43,7 +43,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     // ---- Whose an address is
 
     @Test
-    void anOwnersAddressFromDhcpKeepsItsLease() {
+    void keepsLeaseOfOwnersDhcpAddress() {
         net.on(11, "ip addr change 10.77.0.11/24 dev eth0 valid_lft 600 preferred_lft 600");
         Engines.apply(one, List.of(ofFirstHost(255).build())).join();
         awaitState(one, VrrpState.MASTER);
@@ -55,7 +55,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     /** Before Linux 5.18 the kernel does not say who added an address. */
     @ParameterizedTest
     @ValueSource(strings = {"5.10.0-33-amd64", "6.1.0-40-amd64"})
-    void anOwnersFloatingAddressLeavesWithItsAgentAlsoAfterACrash(String kernel) throws IOException {
+    void removesOwnersFloatingAddressEvenAfterCrash(String kernel) throws IOException {
         Process killed = EngineProcess.startOwnerForEver(net, 11, folder.resolve("first"), kernel);
         await().until(() -> net.hasAddress(11, VIP));
         killed.destroyForcibly();
@@ -74,7 +74,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void anOwnerThatReturnsGetsItsAddressBack(int acceptLocal) {
+    void returningOwnerRegainsAddress(int acceptLocal) {
         net.on(12, "sysctl -qw net.ipv4.conf.eth0.accept_local=" + acceptLocal);
         Engines.apply(one, List.of(ofFirstHost(255).build())).join();
         Engines.apply(two, List.of(ofFirstHost(100).build())).join();
@@ -102,7 +102,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void soDoesAnOwnerOverIpv6() {
+    void returningOwnerRegainsIpv6Address() {
         net.enableIpv6(11, 12);
         String own = "fe80::aff:fe4d:b/64";
         Engines.apply(
@@ -120,7 +120,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
 
     /** It boots while the backup has its address: the kernel finds the duplicate, and would never use it again. */
     @Test
-    void anOwnerWhoseAddressWasRefusedAtItsBootUsesItAll() {
+    void ownerRecoversAddressThatFailedDuplicateDetection() {
         net.enableIpv6(11, 12);
         String own = "fd00:77::50/64";
         Engines.apply(
@@ -149,7 +149,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
 
     /** Its DHCP client may have given it back, and another host may have it by now. */
     @Test
-    void anOwnerWhoseAddressIsTakenFromItDoesNotPutItBack() {
+    void ownerDoesNotRestoreRemovedOwnAddress() {
         net.on(11, "ip addr add 10.77.0.111/24 dev eth0");
         Engines.apply(one, List.of(ofFirstHost(255).build())).join();
         awaitState(one, VrrpState.MASTER);
@@ -161,7 +161,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aHostKeepsItsOnlyOwnAddressWhenSomebodyCallsItVirtual() {
+    void keepsHostsOnlyAddressEvenIfConfiguredAsVirtual() {
         Engines.apply(one, List.of(ofFirstHost(100).addresses(VIP + "/24").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
@@ -177,7 +177,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void whatAKilledAgentLeftIsRemovedAlsoByOneThatDoesNotKnowIt() throws IOException {
+    void removesLeftoverAddressThatIsNoLongerConfigured() throws IOException {
         Process killed = EngineProcess.startOwnerForEver(net, 11, folder.resolve("first"), "6.1.0-40-amd64");
         await().until(() -> net.hasAddress(11, VIP));
         killed.destroyForcibly();
@@ -192,7 +192,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     // ---- The host's own address as a secondary one
 
     @Test
-    void aLeftoverThatWasFirstDoesNotTakeTheHostsOwnAddressWithIt() {
+    void keepsOwnAddressWhenRemovingPrimaryLeftover() {
         ownIsSecondaryTo(VIP);
         Engines.apply(one, List.of(spec().build())).join();
         assertThat(net.hasAddress(11, VIP)).isFalse();
@@ -200,7 +200,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void norDoesOneThatTheKernelRemovesFromAKilledAgent() throws IOException {
+    void keepsOwnAddressWhenPrimaryLeftoverExpires() throws IOException {
         net.on(11, "ip addr add 10.79.0.11/24 dev eth0");
         Process master = EngineProcess.start(net, 11, folder.resolve("log"), 100, 100);
         await().until(() -> net.hasAddress(11, VIP));
@@ -224,7 +224,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     // ---- What changes while MASTER
 
     @Test
-    void aMasterThatLosesItsOwnAddressSaysSo() {
+    void reportsLossOfMastersOwnAddress() {
         Engines.apply(one, List.of(spec().priority(200).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
@@ -236,7 +236,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void neighboursLearnAnotherMacOfTheInterfaceAtOnce() {
+    void announcesChangedMacImmediately() {
         AnnounceSpec once = new AnnounceSpec(
                 1, Duration.ZERO, Duration.ZERO, 1, Duration.ZERO, Duration.ZERO, 1, Duration.ZERO, Duration.ZERO);
         Engines.apply(one, List.of(spec().v3(TENTH).announcements(once).build()))
@@ -250,7 +250,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
 
     /** A cable between two hosts loses its carrier when one of them dies. */
     @Test
-    void aLinkForAdvertsAloneMayLoseItsCarrier() {
+    void toleratesCarrierLossOnAdvertOnlyLink() {
         net.addSecondLink(11, 12);
         SpecBuilder heartbeat = spec().on("eth1")
                 .v3(TENTH)
@@ -272,7 +272,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     // ---- Others with the same virtual router id
 
     @Test
-    void aForeignRouterWithTheSameIdHoldsNobodyBack() {
+    void ignoresForeignRouterWithSameId() {
         Engines.apply(
                         one,
                         List.of(spec().priority(200)
@@ -288,7 +288,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aMasterWhoseAdvertsDoNotLeaveItsHostGivesWayToOneThatIsHeard() {
+    void masterWithBlockedAdvertsYieldsToRival() {
         Engines.apply(one, List.of(spec().priority(200).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "nft add table ip filter");
@@ -301,7 +301,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aLinkLocalAddressOnAnotherLinkIsNotThePeers() {
+    void acceptsPeerWhoseLinkLocalAddressIsOnAnotherLocalLink() {
         net.addSecondLink(11);
         net.enableIpv6(11, 12);
         net.on(11, "sysctl -qw net.ipv6.conf.eth1.disable_ipv6=0");

@@ -24,7 +24,7 @@ class RouteEventsTest {
     private static final IpAddress VIP = IpAddress.parse("10.77.0.100");
 
     @Test
-    void renewalsAreNotHeardOfAndEverythingElseIs() {
+    void deliversAllEventsExceptRenewals() {
         TestNet.assumePossible();
         try (TestNet net = new TestNet(11)) {
             CompletableFuture<Void> done = new CompletableFuture<>();

@@ -25,7 +25,7 @@ class RoutingOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void theKernelHasEachRouteAsItIsWritten() {
+    void installsEachRouteAsWritten() {
         net.enableIpv6(11);
         Engines.apply(
                         one,
@@ -65,7 +65,7 @@ class RoutingOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aMultipathRouteHasAllItsNextHops() {
+    void installsAllNextHopsOfMultipathRoute() {
         net.enableIpv6(11);
         Engines.apply(
                         one,
@@ -90,7 +90,7 @@ class RoutingOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void theKernelHasEachRuleAsItIsWritten() {
+    void installsEachRuleAsWritten() {
         net.enableIpv6(11);
         String before = rules(11);
         Engines.apply(
@@ -125,7 +125,7 @@ class RoutingOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void theyMoveWithTheRole() {
+    void movesRoutesAndRulesWithRole() {
         Engines.apply(one, List.of(routed().priority(200).build())).join();
         Engines.apply(two, List.of(routed().build())).join();
         awaitState(one, VrrpState.MASTER);
@@ -142,7 +142,7 @@ class RoutingOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void whatSomebodyRemovesIsPutBack() {
+    void restoresRemovedRoutesAndRules() {
         Engines.apply(one, List.of(routed().build())).join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "ip route flush table 100");
@@ -158,7 +158,7 @@ class RoutingOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void theRoutesOfAnotherArePreferredNoLongerAndStay() {
+    void overridesForeignRouteWithoutRemovingIt() {
         net.on(11, "ip route add default via 10.77.0.2 dev eth0");
         Engines.apply(
                         one,
@@ -171,7 +171,7 @@ class RoutingOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void whatCanNotBeAddedIsToldAndTriedAgain() {
+    void reportsAndRetriesFailedAdditions() {
         Engines.apply(
                         one,
                         List.of(spec().v3(TENTH)
@@ -190,7 +190,7 @@ class RoutingOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aReloadAddsAndRemovesWhatIsDifferent() {
+    void reloadAppliesOnlyDifferences() {
         Engines.apply(one, List.of(routed().build())).join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(
@@ -206,7 +206,7 @@ class RoutingOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void whatAKilledRunLeftBehindIsRemovedAtTheStartAndNothingElse() {
+    void removesOnlyOwnLeftoversAtStart() {
         net.enableIpv6(12);
         net.on(12, "ip route add blackhole 10.83.0.0/16 proto 112");
         net.on(12, "ip route add 10.84.0.0/16 via 10.77.0.1 table 100 proto 112 mtu 1400 metric 9");
@@ -229,7 +229,7 @@ class RoutingOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void secondariesArePromotedWhileTheInstanceRunsAndTheSettingIsPutBack() {
+    void promotesSecondariesWhileRunningAndRestoresSetting() {
         String setting = "cat /proc/sys/net/ipv4/conf/eth0/promote_secondaries";
         net.on(11, "sysctl -qw net.ipv4.conf.eth0.promote_secondaries=0");
         // Of one subnet: the first one's removal would take the others with it.

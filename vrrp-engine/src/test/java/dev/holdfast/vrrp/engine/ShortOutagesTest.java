@@ -26,7 +26,7 @@ class ShortOutagesTest extends TwoEngines {
     }
 
     @Test
-    void aPortThatForwardsLateDoesNotMoveTheAddress() {
+    void keepsAddressInPlaceWhenPortForwardsLate() {
         Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
         awaitState(two, VrrpState.MASTER);
         startWithDelays(spec().v3(TENTH).priority(150).noPreempt());
@@ -43,7 +43,7 @@ class ShortOutagesTest extends TwoEngines {
     }
 
     @Test
-    void aShortLossOfCarrierIsIgnoredAndALongOneCountsAfterTwoAdverts() {
+    void ignoresCarrierLossShorterThanTwoAdverts() {
         startWithDelays(spec().v3(Duration.ofMillis(1500)).priority(255));
         net.carrier(11, false);
         await().until(() -> net.on(11, "ip link show eth0").contains("state DOWN"));
@@ -58,7 +58,7 @@ class ShortOutagesTest extends TwoEngines {
     }
 
     @Test
-    void theMasterThatOutlastsASplitIsTold() {
+    void notifiesSurvivingMasterAfterSplit() {
         Engines.apply(
                         one,
                         List.of(spec().v3(TENTH)

@@ -36,7 +36,7 @@ class SpecCheckTest {
 
     @ParameterizedTest
     @MethodSource("wrong")
-    void namesWhatIsWrong(List<SpecBuilder> specs, String message) {
+    void namesEachFault(List<SpecBuilder> specs, String message) {
         assertThatThrownBy(() -> SpecCheck.check(
                         Engines.specOf(specs.stream().map(SpecBuilder::build).toList())))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -44,7 +44,7 @@ class SpecCheckTest {
     }
 
     @Test
-    void namesEverythingAtOnce() {
+    void reportsAllFaultsTogether() {
         assertThatThrownBy(() -> SpecCheck.check(Engines.specOf(List.of(
                         spec().vrid(0).build(), spec().vrid(300).name("b").build()))))
                 .hasMessageContaining("VI_1")
@@ -66,7 +66,7 @@ class SpecCheckTest {
 
     @ParameterizedTest
     @MethodSource("wrongGroups")
-    void namesWhatIsWrongWithGroups(List<GroupSpec> groups, String message) {
+    void namesFaultsOfGroups(List<GroupSpec> groups, String message) {
         List<InstanceSpec> instances =
                 List.of(spec().build(), spec().name("b").vrid(52).build());
         assertThatThrownBy(() -> SpecCheck.check(new EngineSpec(instances, groups, Duration.ZERO, Map.of())))
@@ -75,7 +75,7 @@ class SpecCheckTest {
     }
 
     @Test
-    void acceptsOneRouterIdOnTwoInterfacesAndExcludedAddressesOfTheOtherFamily() {
+    void acceptsReusedRouterIdAndExcludedAddressesOfOtherFamily() {
         assertThatCode(() -> SpecCheck.check(Engines.specOf(List.of(
                         spec().excluded("fd00::70/64").build(),
                         spec().name("b").on("eth1").build()))))

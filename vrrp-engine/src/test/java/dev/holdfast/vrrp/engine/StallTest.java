@@ -46,7 +46,7 @@ class StallTest extends TwoEngines {
     }
 
     @Test
-    void aMasterThatSleptGivesUpTheAddressBeforeItSaysAWord() {
+    void stalledMasterReleasesAddressBeforeAdvertising() {
         Engines.apply(one, List.of(spec().priority(200).noPreempt().v3(TENTH).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
@@ -69,7 +69,7 @@ class StallTest extends TwoEngines {
     }
 
     @Test
-    void aBackupThatSleptHearsTheMasterBeforeItJudges() {
+    void stalledBackupListensBeforeTakingOver() {
         Engines.apply(one, List.of(spec().priority(200).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, List.of(spec().priority(100).v3(TENTH).build())).join();
@@ -81,7 +81,7 @@ class StallTest extends TwoEngines {
     }
 
     @Test
-    void anAddressThatExpiredInAShortStallIsPutBackAndItIsSaidWhy() {
+    void restoresAndExplainsAddressThatExpiredInShortStall() {
         Engines.apply(
                         one,
                         List.of(spec().v3(Duration.ofSeconds(1))
@@ -96,7 +96,7 @@ class StallTest extends TwoEngines {
     }
 
     @Test
-    void aStoppedProcessThatGoesOnListensFirst() throws IOException {
+    void resumedProcessListensFirst() throws IOException {
         Path log = folder.resolve("log");
         one.close();
         Process stopped = EngineProcess.start(net, 11, log, 200, 100);

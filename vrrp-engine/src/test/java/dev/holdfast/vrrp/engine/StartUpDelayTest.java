@@ -23,7 +23,7 @@ class StartUpDelayTest extends TwoEngines {
     }
 
     @Test
-    void evenAnOwnerOnlyListensAndSaysUntilWhen() {
+    void ownerOnlyListensAndReportsEndOfDelay() {
         Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
         awaitState(two, VrrpState.MASTER);
         Duration delay = Duration.ofHours(1);
@@ -42,7 +42,7 @@ class StartUpDelayTest extends TwoEngines {
     }
 
     @Test
-    void itStartsWhenTheDelayIsOver() {
+    void startsAfterDelay() {
         long start = System.nanoTime();
         one.apply(delayed(Duration.ofSeconds(1), spec().priority(255).v3(TENTH).build()), Set.of())
                 .join();
@@ -53,7 +53,7 @@ class StartUpDelayTest extends TwoEngines {
     }
 
     @Test
-    void aReloadCanEndTheDelayAndLaterInstancesStartAtOnce() {
+    void reloadEndsDelayAndLaterInstancesStartImmediately() {
         InstanceSpec owner = spec().priority(255).v3(TENTH).build();
         one.apply(delayed(Duration.ofHours(1), owner), Set.of()).join();
         assertThat(status(one).state()).isEqualTo(VrrpState.INIT);

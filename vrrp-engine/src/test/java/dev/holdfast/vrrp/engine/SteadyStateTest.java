@@ -56,7 +56,7 @@ class SteadyStateTest extends TwoEngines {
     }
 
     @Test
-    void thousandsOfAdvertsLeaveNothingToTheCollector() {
+    void producesNoGarbageOverThousandsOfAdverts() {
         Engines.apply(one, instances(200)).join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, instances(100)).join();

@@ -71,7 +71,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aLinkThatFailsMovesBothAddressesAndMendingGivesThemBack() {
+    void movesBothAddressesOnLinkFailureAndBackOnRepair() {
         electFirst();
         assertThat(holdsBoth(11)).isTrue();
         assertThat(groupState(one)).isEqualTo(VrrpState.MASTER);
@@ -106,7 +106,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aSilentCutOfOneLinkTearsNothingApart() {
+    void keepsGroupTogetherOnSilentCutOfOneLink() {
         electFirst();
         net.cutSecond(11, true);
         // Its inner member would take over by now; the outer one still hears the MASTER.
@@ -124,7 +124,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aPlannedStopTellsEachInstanceAndTheGroupOnce() {
+    void plannedStopNotifiesEachInstanceAndGroupOnce() {
         electFirst();
         one.stop().join();
         awaitState(two, VrrpState.MASTER);
@@ -136,7 +136,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aHandOverOfOneMemberHandsOverTheGroup() {
+    void handsOverWholeGroupWithOneMember() {
         electFirst();
         List<HandOverResult> results = one.handOver(Optional.of("inner")).join();
         assertThat(results)
@@ -155,7 +155,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aMemberThatNobodyFollowsIsHandedOverWithTheOthers() {
+    void handsOverMemberWithoutSuccessorWithItsGroup() {
         electFirst();
         // Its successor can't speak there; where nobody is heard, the address goes in the end all the same.
         net.cutSecond(12, true);
@@ -170,7 +170,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aReloadAddsAndRemovesAMemberWithoutMovingTheOthers() {
+    void reloadAddsAndRemovesMemberWithoutMovingOthers() {
         electFirst();
         int before = first.transitions.size();
 
@@ -199,7 +199,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aReloadThatDissolvesAGroupInFaultLetsTheWholeMemberGoOn() {
+    void healthyMemberResumesWhenReloadDissolvesFaultyGroup() {
         electFirst();
         net.secondCarrier(11, false);
         awaitState(one, VrrpState.FAULT);
@@ -211,7 +211,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aReloadThatFormsAGroupOfMastersDropsNothing() {
+    void keepsAddressesWhenReloadGroupsMasters() {
         Engines.apply(one, List.of(outer(200).build(), inner(200).build())).join();
         awaitState(one, VrrpState.MASTER);
         int before = first.transitions.size();

@@ -80,7 +80,7 @@ class TakeOverWarmUpTest {
     }
 
     @Test
-    void takesOverEachTimeAndNobodyCanTell() throws Exception {
+    void rehearsesTakeOversWithoutSideEffects() throws Exception {
         Map<String, Long> sent = sent();
         String addresses = addresses();
         String sockets = sockets();
@@ -94,7 +94,7 @@ class TakeOverWarmUpTest {
 
     /** For example for IPv6, on a host whose kernel was told to have none. */
     @Test
-    void withoutSocketsItIsOverAtOnce() throws Exception {
+    void endsImmediatelyWithoutSockets() throws Exception {
         String before = sockets();
         assertThat(rehearse(() -> TakeOverWarmUp.run(TAKE_OVERS, _ -> new NoSockets())))
                 .isZero();

@@ -32,7 +32,7 @@ class TransportOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void twoInstancesWithDifferentGroupsShareAnInterface() {
+    void sharesInterfaceBetweenMulticastGroups() {
         Engines.apply(
                         one,
                         List.of(
@@ -70,7 +70,7 @@ class TransportOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void whatIsForAnotherGroupIsRefusedThoughThisHostHearsIt() {
+    void rejectsAdvertForOtherMulticastGroup() {
         Engines.apply(
                         one,
                         List.of(spec().priority(255)
@@ -90,7 +90,7 @@ class TransportOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void ipv6HasItsOwnGroupToo() {
+    void usesConfiguredIpv6Group() {
         Engines.apply(
                         one,
                         List.of(spec().ipv6(TENTH)
@@ -116,7 +116,7 @@ class TransportOnHostsTest extends TwoEngines {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void unicastIsSentWithTheConfiguredTtlAndJudgedByThePeersRange(boolean ipv6) {
+    void sendsConfiguredTtlAndChecksPeersTtlRange(boolean ipv6) {
         Engines.apply(
                         one,
                         List.of(base(ipv6)
@@ -144,7 +144,7 @@ class TransportOnHostsTest extends TwoEngines {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aUnicastHostThatReturnsHearsTheMasterAtOnce(boolean ipv6) {
+    void returningUnicastHostHearsMasterImmediately(boolean ipv6) {
         // The MASTER asks once for the absent host, and not again during the test.
         net.on(12, "sysctl -qw net.ipv4.neigh.eth0.retrans_time_ms=60000 net.ipv6.neigh.eth0.retrans_time_ms=60000");
         net.cut(11, true);
@@ -184,7 +184,7 @@ class TransportOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void deadPeersDoNotHoldUpAdvertsToTheLiving() {
+    void deadPeersDoNotDelayAdvertsToOthers() {
         Engines.apply(
                         one,
                         IntStream.rangeClosed(1, 20)
@@ -201,7 +201,7 @@ class TransportOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aUnicastMasterHandsOverToAHostThatSendsByMulticast() {
+    void handsOverFromUnicastToMulticastHost() {
         Engines.apply(two, List.of(base(false).priority(254).build())).join();
         Engines.apply(
                         one,
@@ -217,7 +217,7 @@ class TransportOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aUnicastInstanceIgnoresOtherRoutersInTheGroup() {
+    void unicastInstanceIgnoresOtherMulticastRouters() {
         Engines.apply(
                         two,
                         List.of(base(false)
@@ -234,7 +234,7 @@ class TransportOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aReflectedAdvertRaisesNoAlarm() {
+    void ignoresReflectedAdvert() {
         net.reflect(11);
         Engines.apply(one, List.of(base(true).build())).join();
         await().until(() -> status(one).advertsSent() > 3);
@@ -242,7 +242,7 @@ class TransportOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aSourceOfMulticastMayBeAnyAddressOfThisHost() {
+    void acceptsAnyLocalAddressAsMulticastSource() {
         net.on(11, "ip addr add 10.77.0.51/24 dev eth0");
         Engines.apply(
                         one,
@@ -256,7 +256,7 @@ class TransportOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void strictRefusesAnAdvertWithOtherAddressesAndTheUsualOnlyTellsOfIt() {
+    void rejectsAddressMismatchIfStrictAndOtherwiseReportsIt() {
         Engines.apply(
                         one,
                         List.of(spec().priority(200)
@@ -277,7 +277,7 @@ class TransportOnHostsTest extends TwoEngines {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aMasterGivesWayWithALastWordOrWithout(boolean lastWord) {
+    void yieldsWithFinalAdvertOnlyIfConfigured(boolean lastWord) {
         Engines.apply(
                         one,
                         List.of(spec().priority(255)
@@ -293,7 +293,7 @@ class TransportOnHostsTest extends TwoEngines {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aMasterAnswersALosingRivalAtOnceOrKeepsSilent(boolean silent) {
+    void answersLosingRivalOnlyIfConfigured(boolean silent) {
         Engines.apply(
                         two,
                         List.of(spec().priority(255)

@@ -98,7 +98,7 @@ class VipConflictTest {
 
     @ParameterizedTest
     @EnumSource(Side.class)
-    void anotherHolderIsToldWithItsMacUntilItIsGone(Side side) {
+    void reportsOtherHolderWithMacUntilItIsGone(Side side) {
         startFirst(side);
         assertThat(status().conflicts()).isEmpty();
         // A host that speaks no VRRP that we hear, as behind a firewall that drops protocol 112.
@@ -117,7 +117,7 @@ class VipConflictTest {
 
     @ParameterizedTest
     @EnumSource(Side.class)
-    void twoMastersBehindAFilterOfProtocol112SeeEachOtherAndNeighboursFollowWhoIsLeft(Side side) {
+    void detectsSecondMasterBehindVrrpFilterAndCorrectsNeighbours(Side side) {
         RecordingListener second = new RecordingListener();
         net.plugAnother(13);
         net.enableIpv6(13);
@@ -147,7 +147,7 @@ class VipConflictTest {
 
     @ParameterizedTest
     @EnumSource(Side.class)
-    void aTakeOverIsNoConflict(Side side) {
+    void reportsNoConflictOnTakeOver(Side side) {
         startFirst(side);
         RecordingListener second = new RecordingListener();
         try (VrrpEngine two = net.engine(12, second)) {
@@ -159,7 +159,7 @@ class VipConflictTest {
     }
 
     @Test
-    void anExcludedAddressOfTheOtherFamilyIsWatchedToo() {
+    void watchesExcludedAddressOfOtherFamily() {
         Engines.apply(one, List.of(spec().v3(TENTH).excluded("fd00:77::200/64").build()))
                 .join();
         awaitMaster(one);

@@ -139,7 +139,7 @@ class VirtualMacInteropTest extends TwoEngines {
 
     @ParameterizedTest
     @MethodSource("dialects")
-    void takesOverFromKeepalivedWithTheSameMac(Dialect dialect) throws IOException {
+    void takesOverFromKeepalivedWithSameMac(Dialect dialect) throws IOException {
         Process keepalived = startKeepalived(dialect, 150);
         await().until(() -> holds(12, dialect));
         Engines.apply(one, List.of(dialect.ours().apply(spec().priority(100)).build()))
@@ -168,7 +168,7 @@ class VirtualMacInteropTest extends TwoEngines {
 
     @ParameterizedTest
     @MethodSource("dialects")
-    void keepalivedObeysAndTakesOverWithTheSameMac(Dialect dialect) throws IOException {
+    void keepalivedFollowsAndTakesOverWithSameMac(Dialect dialect) throws IOException {
         Engines.apply(one, List.of(dialect.ours().apply(spec().priority(150)).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);

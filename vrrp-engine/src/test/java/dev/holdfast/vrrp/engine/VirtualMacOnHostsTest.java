@@ -93,7 +93,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
 
     @ParameterizedTest
     @MethodSource("dialects")
-    void theNeighboursEntryIsTheVirtualMacAndStaysAtAFailOver(Dialect dialect) throws IOException {
+    void neighboursKeepVirtualMacAcrossFailover(Dialect dialect) throws IOException {
         Engines.apply(one, List.of(dialect.of(150))).join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, List.of(dialect.of(100))).join();
@@ -137,7 +137,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
 
     @ParameterizedTest
     @MethodSource("dialects")
-    void advertsCarryTheVirtualMacAndTheInterfacesOwnAddress(Dialect dialect) throws IOException {
+    void sendsAdvertsFromVirtualMacAndInterfaceAddress(Dialect dialect) throws IOException {
         Engines.apply(two, List.of(dialect.of(100))).join();
         Path seen = folder.resolve("seen");
         Process sniffer = net.start(13, seen, "tcpdump", "-lneti", "eth0", "ether", "src", dialect.mac());
@@ -160,7 +160,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void advertsFromTheBaseCarryItsOwnMac() throws IOException {
+    void sendsAdvertsOnBaseInterfaceFromItsMac() throws IOException {
         Path seen = folder.resolve("seen");
         Process sniffer = net.start(13, seen, "tcpdump", "-lneti", "eth0", "ip", "proto", "112");
         await().until(() -> Files.readString(seen).contains("listening on"));
@@ -179,7 +179,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void theLinkEndsWithTheInstanceAndTheInterfaceGetsItsSettingsBack() {
+    void removesLinkAndRestoresSettingsOnStop() {
         net.on(11, "sysctl -qw net.ipv4.conf.eth0.arp_announce=1");
         Engines.apply(
                         one,
@@ -209,7 +209,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void afterAKillTheAddressGoesAndTheNextStartTakesOverWhatIsLeft() throws IOException {
+    void addressExpiresAfterKillAndNextStartAdoptsLeftovers() throws IOException {
         Process killed = EngineProcess.startWithVirtualMac(net, 11, folder.resolve("log"), 100, 200);
         await().until(() -> holds(11, "vrrp.51", VIP));
         TestNet.run("kill -KILL " + killed.pid());
@@ -234,7 +234,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aStartThatWantsNoVirtualMacRemovesWhatAKilledAgentLeft() throws IOException {
+    void removesLeftoverLinkIfVirtualMacIsOff() throws IOException {
         Process killed = EngineProcess.startWithVirtualMac(net, 11, folder.resolve("log"), 100, 200);
         await().until(() -> holds(11, "vrrp.51", VIP));
         Engines.apply(two, List.of(spec().priority(50).v3(TENTH).virtualMac().build()))
@@ -251,7 +251,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anInterfaceThatIsMadeAgainGetsItsVirtualMacAgain() {
+    void restoresVirtualMacOnRecreatedInterface() {
         Engines.apply(one, List.of(spec().v3(TENTH).virtualMac().build())).join();
         awaitState(one, VrrpState.MASTER);
         net.unplug(11);
@@ -271,7 +271,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aLinkThatSomebodyRemovesOrSetsDownIsPutBack() {
+    void restoresRemovedOrDisabledLink() {
         Engines.apply(
                         one,
                         List.of(spec().v3(TENTH.multipliedBy(10)).virtualMac().build()))
@@ -288,7 +288,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aBackupsLinkThatSomebodySetsUpGoesDownAgain() {
+    void keepsBackupsLinkDown() {
         Engines.apply(one, List.of(spec().v3(TENTH).priority(200).virtualMac().build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
@@ -300,7 +300,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aHandOverEndsWhenTheSuccessorAnnouncesTheSameMac() {
+    void endsHandOverWhenSuccessorAnnouncesSameMac() {
         Engines.apply(one, List.of(spec().v3(TENTH).priority(200).virtualMac().build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
@@ -318,7 +318,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void aStrangersInterfaceOfThatNameIsLeftAloneAndIsAFault() {
+    void faultsAndKeepsForeignInterfaceWithSameName() {
         net.on(11, "ip link add vrrp.51 link eth0 type macvlan mode private");
         Engines.apply(one, List.of(spec().v3(TENTH).virtualMac().build())).join();
         awaitState(one, VrrpState.FAULT);
@@ -330,7 +330,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void anotherMasterWithTheSameMacIsAConflict() {
+    void reportsConflictWithMasterOnSameMac() {
         for (int host : new int[] {11, 12}) {
             net.on(host, "nft add table ip t");
             net.on(host, "nft add chain ip t in { type filter hook input priority 0 ; }");
@@ -345,7 +345,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void addressesOfBothFamiliesShareTheLinkOfTheInstance() {
+    void sharesLinkBetweenBothFamilies() {
         Engines.apply(
                         one,
                         List.of(spec().v3(TENTH)
@@ -363,7 +363,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
 
     /** As udev does on RHEL for every new link. */
     @Test
-    void aStrictReversePathFilterIsMadeLooseAgain() {
+    void loosensStrictReversePathFilterAgain() {
         Engines.apply(one, List.of(spec().v3(TENTH.multipliedBy(3)).virtualMac().build()))
                 .join();
         awaitState(one, VrrpState.MASTER);

@@ -66,7 +66,7 @@ class AdvertFilterTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("pairs")
-    void refusesWhatDoesNotFitTheConfiguration(
+    void rejectsAdvertsThatMismatchConfiguration(
             String name, SpecBuilder receiver, SpecBuilder sender, RejectReason expected) {
         AdvertisementReader reader = new AdvertisementReader();
         ByteBuffer bytes = ByteBuffer.allocate(64);
@@ -80,7 +80,7 @@ class AdvertFilterTest {
 
     @ParameterizedTest
     @CsvSource({"false, false, true", "false, true, true", "true, false, true", "true, true, false"})
-    void theAddressesOfAKnownSenderAreLeftOutWhereThatIsWanted(boolean skip, boolean known, boolean compared) {
+    void skipsAddressCheckForKnownSenderIfConfigured(boolean skip, boolean known, boolean compared) {
         AdvertFilter filter = new AdvertFilter(spec().checks(false, skip).build());
 
         assertThat(filter.comparesAddresses(known)).isEqualTo(compared);
@@ -113,7 +113,7 @@ class AdvertFilterTest {
 
     @ParameterizedTest
     @MethodSource("ways")
-    void refusesWhatCameAnotherWay(SpecBuilder receiver, String destination, int ttl, RejectReason expected) {
+    void rejectsWrongPathOrTtl(SpecBuilder receiver, String destination, int ttl, RejectReason expected) {
         AdvertFilter filter = new AdvertFilter(receiver.build());
         long to = IpAddress.parse(destination).low();
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class NetworkScanTest {
     @Test
-    void whoeverMakesUpRoutersDoesNotFillTheMemory() {
+    void limitsNumberOfRecordedRouters() {
         ByteBuffer advert = ByteBuffer.wrap(new byte[] {0x31, 51, 100, 1, 0, 100, 0, 0, 10, 0, 0, 70});
         Set<ObservedAdvert> heard = new HashSet<>();
         for (int i = 0; i < 10 * NetworkScan.MOST_HEARD; i++) {

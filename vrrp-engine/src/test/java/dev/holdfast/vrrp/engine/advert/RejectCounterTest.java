@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class RejectCounterTest {
     @Test
-    void countsEachAndTellsOfTheFirstAndThenNowAndAgain() {
+    void countsAllAndReportsFirstThenPeriodically() {
         RejectCounter rejections = new RejectCounter();
         int told = 0;
         for (int i = 0; i < 1000; i++) {

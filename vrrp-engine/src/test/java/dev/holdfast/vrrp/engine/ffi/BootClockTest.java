@@ -15,7 +15,7 @@ class BootClockTest {
     }
 
     @Test
-    void itCountsFromTheBoot() throws IOException {
+    void countsFromBoot() throws IOException {
         long before = uptimeNanos();
         long now = BootClock.nanos();
         long after = uptimeNanos();
@@ -24,7 +24,7 @@ class BootClockTest {
     }
 
     @Test
-    void itNeverStepsBack() {
+    void neverStepsBack() {
         long last = BootClock.nanos();
         for (int i = 0; i < 100_000; i++) {
             long now = BootClock.nanos();

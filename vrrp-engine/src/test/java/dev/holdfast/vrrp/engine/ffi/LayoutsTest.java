@@ -33,7 +33,7 @@ class LayoutsTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("sizes")
-    void aStructIsAsLongAsInC(String name, StructLayout layout, int size) {
+    void structSizesMatchC(String name, StructLayout layout, int size) {
         assertThat(layout.byteSize()).isEqualTo(size);
     }
 
@@ -42,7 +42,7 @@ class LayoutsTest {
     }
 
     @Test
-    void addressesAreFilledAsTheKernelReadsThem() {
+    void fillsAddressesInKernelLayout() {
         try (Arena arena = Arena.ofConfined()) {
             assertThat(hex(Layouts.sockaddrIn(arena, 0xE0000012L))).isEqualTo("02000000e00000120000000000000000");
             assertThat(hex(Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, 3, new byte[] {2, 0, 0, 0, 0, 1})))
@@ -53,7 +53,7 @@ class LayoutsTest {
     }
 
     @Test
-    void errorsHaveNamesAndUnknownOnesTheirNumber() {
+    void namesKnownErrorsAndNumbersOthers() {
         assertThat(Errno.describe(-13)).isEqualTo("EACCES, permission denied");
         assertThat(Errno.describe(-77)).isEqualTo("error number 77");
         assertThat(Errno.describe(-100_000)).isEqualTo("error number 100000");
@@ -61,7 +61,7 @@ class LayoutsTest {
     }
 
     @Test
-    void aFailedCallReturnsItsError() {
+    void returnsErrnoOfFailedCall() {
         try (Arena arena = Arena.ofConfined()) {
             Libc libc = new Libc(arena);
             assertThat(Errno.EBADF.is(libc.close(-1))).isTrue();

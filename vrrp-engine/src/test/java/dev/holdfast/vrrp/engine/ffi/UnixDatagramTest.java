@@ -42,17 +42,17 @@ class UnixDatagramTest {
     }
 
     @Test
-    void aTextArrivesAtAPath() {
+    void sendsToPath() {
         assertThat(sentThrough(folder.resolve("notify").toString())).isEqualTo(TEXT);
     }
 
     @Test
-    void aTextArrivesAtANameInTheAbstractNamespace() {
+    void sendsToAbstractName() {
         assertThat(sentThrough("@holdfast-test-" + folder.getFileName())).isEqualTo(TEXT);
     }
 
     @Test
-    void aMissingReceiverIsNamed() {
+    void namesMissingReceiver() {
         String name = folder.resolve("nobody").toString();
 
         assertThatThrownBy(() -> UnixDatagram.send(name, TEXT))
@@ -70,7 +70,7 @@ class UnixDatagramTest {
                 "/tmp/notify, and much longer than any name of a socket may be, of which"
                         + " the kernel takes one hundred and seven bytes"
             })
-    void whatIsNoNameOfASocketIsRefused(String name) {
+    void rejectsInvalidSocketName(String name) {
         assertThatThrownBy(() -> UnixDatagram.send(name, TEXT)).isInstanceOf(IllegalArgumentException.class);
     }
 }

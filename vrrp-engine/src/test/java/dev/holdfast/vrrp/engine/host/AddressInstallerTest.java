@@ -71,14 +71,14 @@ class AddressInstallerTest {
     }
 
     @Test
-    void addsWhatIsMissingAndNothingTwice() {
+    void addsOnlyMissingAddresses() {
         assertThat(keeper.hold(_ -> ETH0, VIP, LIFETIME).added()).isEqualTo(VIP);
         assertThat(keeper.hold(_ -> ETH0, VIP, LIFETIME).added()).isEmpty();
         assertThat(calls).containsExactly("add 10.77.0.100/24");
     }
 
     @Test
-    void adoptsWhatIsThereWithAnotherPrefix() {
+    void adoptsExistingAddressWithOtherPrefix() {
         there("10.77.0.100", 32, 0);
         assertThat(keeper.hold(_ -> ETH0, VIP, LIFETIME).added()).isEmpty();
         assertThat(calls).isEmpty();
@@ -87,7 +87,7 @@ class AddressInstallerTest {
     }
 
     @Test
-    void takesAnAddressThatTheKernelAlreadyHasAsHeld() {
+    void treatsAlreadyExistingAddressAsHeld() {
         answer = -Errno.EEXIST.number();
         AddressInstaller.Outcome outcome = keeper.hold(_ -> ETH0, VIP, LIFETIME);
         assertThat(outcome.added()).isEmpty();
@@ -96,7 +96,7 @@ class AddressInstallerTest {
     }
 
     @Test
-    void tellsWhatTheKernelRefuses() {
+    void reportsKernelErrors() {
         answer = -Errno.EPERM.number();
         assertThat(keeper.hold(_ -> ETH0, VIP, LIFETIME).failed())
                 .containsExactly(new AddressInstaller.Failure(
@@ -105,7 +105,7 @@ class AddressInstallerTest {
     }
 
     @Test
-    void anAddressThatIsGoneAlreadyOrWithItsInterfaceIsReleased() {
+    void treatsVanishedAddressOrInterfaceAsReleased() {
         for (Errno gone : List.of(Errno.EADDRNOTAVAIL, Errno.ENODEV)) {
             there("10.77.0.100", 24, HostAddress.HOLDFAST);
             answer = -gone.number();
@@ -117,13 +117,13 @@ class AddressInstallerTest {
     }
 
     @Test
-    void releasesNothingThatIsNotThere() {
+    void doesNotReleaseAbsentAddress() {
         keeper.release(_ -> ETH0, VIP, false);
         assertThat(calls).isEmpty();
     }
 
     @Test
-    void atTheEndOfTheRoleTheKernelIsAskedToRemoveAlsoWhatIsNotKnown() {
+    void removesAddressesNotYetSeenWhenRoleEnds() {
         answer = -Errno.EADDRNOTAVAIL.number();
         keeper.releaseUnknown(_ -> ETH0, VIP);
         assertThat(calls).containsExactly("remove 10.77.0.100/24");
@@ -135,7 +135,7 @@ class AddressInstallerTest {
     }
 
     @Test
-    void anInterfaceForAVirtualMacMayLoseItsOnlyAddressAlsoWhereTheKernelKeepsNoMark() {
+    void releasesOnlyAddressOfVirtualMacLinkWithoutKernelMark() {
         String alias = new VirtualMacAlias(1, Optional.empty(), "VI_1").toString();
         network.accept(new NetlinkMessage.NewLink(
                 new Link(9, "vrrp.51", 0, 0x00005e000133L, new Link.Macvlan(ETH0, Link.Macvlan.BRIDGE, alias))));
@@ -146,7 +146,7 @@ class AddressInstallerTest {
     }
 
     @Test
-    void anOwnerKeepsTheHostsOwnAddressAndReleasesOurs() {
+    void ownerKeepsHostsAddressAndReleasesAddedOnes() {
         there("10.77.0.100", 24, 0);
         keeper.release(_ -> ETH0, VIP, true);
         assertThat(calls).isEmpty();
@@ -156,14 +156,14 @@ class AddressInstallerTest {
     }
 
     @Test
-    void theOnlyAddressOfAnInterfaceIsTheHostsOwn() {
+    void treatsOnlyAddressOfInterfaceAsHostsOwn() {
         List<VipAddress> own = List.of(VipAddress.parse("10.77.0.11/24"));
         keeper.release(_ -> ETH0, own, false);
         assertThat(calls).isEmpty();
     }
 
     @Test
-    void renewsWhatIsOursAndNothingElse() {
+    void renewsOnlyAddedAddresses() {
         // A DHCP client's, for example.
         there("10.77.0.100", 24, 0);
         keeper.renew(_ -> ETH0, VIP, LIFETIME, refused::add);
@@ -175,13 +175,13 @@ class AddressInstallerTest {
     }
 
     @Test
-    void renewsNothingThatIsNotThere() {
+    void doesNotRenewAbsentAddress() {
         keeper.renew(_ -> ETH0, VIP, LIFETIME, refused::add);
         assertThat(calls).isEmpty();
     }
 
     @Test
-    void tellsWhatCouldNotBeRenewed() {
+    void reportsFailedRenewal() {
         there("10.77.0.100", 24, HostAddress.HOLDFAST);
         answer = -Errno.ENODEV.number();
         keeper.renew(_ -> ETH0, VIP, LIFETIME, refused::add);
@@ -191,7 +191,7 @@ class AddressInstallerTest {
     }
 
     @Test
-    void anAddressIsAddedOnItsOwnDeviceWithItsOptions() {
+    void addsAddressOnItsDeviceWithOptions() {
         int eth1 = 4;
         IpAddress broadcast = IpAddress.parse("10.77.1.255");
         VipAddress vip = VipAddress.parse("10.77.1.100/24")
@@ -220,7 +220,7 @@ class AddressInstallerTest {
     }
 
     @Test
-    void aDeviceThatIsMissingFailsItsAddressesAlone() {
+    void missingDeviceFailsOnlyItsAddresses() {
         VipAddress elsewhere =
                 VipAddress.parse("10.77.1.100/24").with(AddressOptions.none().on("eth1"));
         AddressInstaller.Outcome outcome =
@@ -232,7 +232,7 @@ class AddressInstallerTest {
     }
 
     @Test
-    void aDeviceForVirtualAddressesNeedNotKeepAny() {
+    void releasesLastAddressOfDedicatedDevice() {
         // A kernel that tells nobody's, as before Linux 5.18.
         there("10.77.0.11", 24, 0);
         VipAddress vip =
@@ -242,7 +242,7 @@ class AddressInstallerTest {
     }
 
     @Test
-    void anIpv6HostAddressIsDeprecatedUnlessToldOtherwise() {
+    void deprecatesIpv6HostAddressByDefault() {
         VipAddress host = VipAddress.parse("fd00:77::100");
         AddressOptions none = AddressOptions.none();
         assertThat(host.isDeprecated()).isTrue();
@@ -255,7 +255,7 @@ class AddressInstallerTest {
     }
 
     @Test
-    void anIpv6AddressBringsNoRouteWhereTheHostHasOneOfThePrefix() {
+    void addsNoIpv6PrefixRouteIfHostHasOne() {
         there("fd00:77::11", 64, 0);
         keeper.hold(_ -> ETH0, List.of(VipAddress.parse("fd00:77::100/64")), LIFETIME);
         assertThat(added().entry().flags()).isEqualTo(HostAddress.IFA_F_NODAD | HostAddress.IFA_F_NOPREFIXROUTE);

@@ -13,14 +13,14 @@ class AddressRemovalCauseTest {
     private Path root;
 
     @Test
-    void aRunningProcessIsNamedAndOneThatEndedByItsNumber() throws IOException {
+    void namesRunningProcessOrGivesPidOfEndedOne() throws IOException {
         Files.writeString(Files.createDirectories(root.resolve("proc/77")).resolve("comm"), "systemd-network\n");
         assertThat(new AddressRemovalCause(root).describe(77)).isEqualTo(", removed by systemd-network (process 77)");
         assertThat(new AddressRemovalCause(root).describe(78)).isEqualTo(", removed by process 78, which has ended");
     }
 
     @Test
-    void withoutANumberTheUsualSuspectsThatRunAreNamed() throws IOException {
+    void namesRunningSuspectsWithoutPid() throws IOException {
         assertThat(new AddressRemovalCause(root).describe(0)).isEmpty();
         Files.createDirectories(root.resolve("run/NetworkManager/devices"));
         assertThat(new AddressRemovalCause(root).describe(0))

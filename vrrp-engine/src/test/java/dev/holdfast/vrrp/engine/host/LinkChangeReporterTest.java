@@ -21,7 +21,7 @@ class LinkChangeReporterTest {
     }
 
     @Test
-    void eachStateIsToldOnce() {
+    void reportsEachStateOnce() {
         link(2, "eth0", Link.IFF_UP);
         link(2, "eth0", UP);
         link(2, "eth0", UP | 0x1000);
@@ -34,7 +34,7 @@ class LinkChangeReporterTest {
     }
 
     @Test
-    void aLinkThatIsMadeAgainOrRenamedIsFollowedByItsName() {
+    void followsRecreatedOrRenamedLinkByName() {
         link(2, "eth0", UP);
         network.accept(new NetlinkMessage.LinkGone(2));
         link(3, "eth0", UP);

@@ -25,7 +25,7 @@ class LinkDebouncerTest {
 
     @ParameterizedTest
     @CsvSource({"UnnUnnU, UUUUUUU", "nnnUUUU, UUncccU", "dUUnUUUU, dccncccU", "ndU, Udc", "-UUUU, -cccU"})
-    void aChangeCountsWhenItHasLasted(String actual, String counted) {
+    void acceptsChangeOnlyAfterDelay(String actual, String counted) {
         LinkDebouncer links = new LinkDebouncer();
         links.update(0, Map.of("eth0", LinkState.UP));
         links.configure(Map.of("eth0", new LinkDelay(Duration.ofNanos(2), Duration.ofNanos(3))));

@@ -32,7 +32,7 @@ class RenewalThreadTest {
     }
 
     @Test
-    void nobodyWaitsForARenewalButARemoval() {
+    void onlyRemovalWaitsForRenewals() {
         try (RenewalThread renewals = new RenewalThread(this::kernel)) {
             CompletableFuture<Integer> result = new CompletableFuture<>();
             renewals.renew(VIP, _ -> {});

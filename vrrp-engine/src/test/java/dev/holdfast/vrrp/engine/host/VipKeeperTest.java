@@ -49,7 +49,7 @@ class VipKeeperTest {
 
     @ParameterizedTest
     @CsvSource({"0, 1", "4242, 2"})
-    void anExpiryIsReportedOnceAndARemovalAfterItToo(int removerPort, int reports) {
+    void reportsExpiryAndLaterRemovalOnceEach(int removerPort, int reports) {
         RecordingListener listener = new RecordingListener();
         VipKeeper keeper = new VipKeeper(
                 services(),

@@ -51,7 +51,7 @@ class DeadlineQueueTest {
     }
 
     @Test
-    void expiresInTheOrderOfTheDeadlines() {
+    void expiresInDeadlineOrder() {
         Task late = new Task();
         Task early = new Task();
         late.at(20);
@@ -65,7 +65,7 @@ class DeadlineQueueTest {
     }
 
     @Test
-    void onlyAPressingDeadlineIsWokenUpForAheadOfItsTime() {
+    void wakesEarlyOnlyForPreciseDeadline() {
         Task task = new Task();
         task.at(100);
         assertThat(queue.earliest()).isEqualTo(100);
@@ -84,7 +84,7 @@ class DeadlineQueueTest {
     }
 
     @Test
-    void aPressingDeadlineThatHasMovedIsNotWaitedFor() {
+    void doesNotWaitForMovedPreciseDeadline() {
         Task task = new Task();
         task.pressing = true;
         task.at(100);
@@ -99,7 +99,7 @@ class DeadlineQueueTest {
     }
 
     @Test
-    void whatIsDueBeforeAPressingOneIsApproachedComesFirst() {
+    void expiresDueDeadlinesBeforeApproachingPreciseOne() {
         Task ordinary = new Task();
         ordinary.at(94);
         Task pressing = new Task();
@@ -113,7 +113,7 @@ class DeadlineQueueTest {
 
     /** Else whoever sleeps until the ordinary one misses the moment to get ready. */
     @Test
-    void anOrdinaryDeadlineRightBeforeAPressingOneDoesNotHideIt() {
+    void ordinaryDeadlineDoesNotHidePreciseOne() {
         Task moved = new Task();
         moved.at(98);
         moved.at(Long.MAX_VALUE);
@@ -130,7 +130,7 @@ class DeadlineQueueTest {
     }
 
     @Test
-    void aDeadlineThatMovedLaterExpiresAtItsNewTimeAlone() {
+    void expiresPostponedDeadlineOnlyAtNewTime() {
         Task task = new Task();
         task.at(10);
         task.at(50);
@@ -162,7 +162,7 @@ class DeadlineQueueTest {
 
     /** As 255 take-overs, and the adverts that the first new MASTERs have to send meanwhile. */
     @Test
-    void afterMuchAtOneGoWhatCantWaitComesFirst() {
+    void prefersUrgentDeadlineAfterLongBatch() {
         clock = 10;
         IntStream.range(0, 4).forEach(_ -> new Slow(true).at(10));
         Task urgent = new Slow(false);
@@ -175,7 +175,7 @@ class DeadlineQueueTest {
     }
 
     @Test
-    void whatCanWaitIsNotPutOffForEver() {
+    void doesNotStarveDeferrableDeadlines() {
         clock = 10;
         IntStream.range(0, 4).forEach(_ -> new Slow(false).at(9));
         Task patient = new Slow(true);
@@ -185,7 +185,7 @@ class DeadlineQueueTest {
     }
 
     @Test
-    void aPeriodicOneComesBack() {
+    void repeatsPeriodicDeadline() {
         Task task = new Task();
         task.period = 10;
         task.at(10);
@@ -196,7 +196,7 @@ class DeadlineQueueTest {
     }
 
     @Test
-    void aDeadlineThatStaysInThePastDoesNotHoldUpTheTurn() {
+    void overdueDeadlineDoesNotBlockTurn() {
         DeadlineQueue.Entry stuck = new DeadlineQueue.Entry() {
             @Override
             protected long deadlineNanos() {
@@ -213,7 +213,7 @@ class DeadlineQueueTest {
 
     /** As the timers of an instance do: at the end of each turn all of them are updated. */
     @Test
-    void twoThatStayInThePastAndUpdateEachOtherDoNotEither() {
+    void mutuallyUpdatingOverdueDeadlinesDoNotBlockTurn() {
         List<DeadlineQueue.Entry> stuck = new ArrayList<>();
         AtomicInteger turns = new AtomicInteger();
         for (int i = 0; i < 2; i++) {
@@ -239,7 +239,7 @@ class DeadlineQueueTest {
 
     /** As when a MASTER steps down: its wake-up for the next take-over may lie before those of others, even in the past. */
     @Test
-    void oneThatExpiresAndPressesThenComesBeforeThoseThatItUpdated() {
+    void ordersDeadlineThatBecomesPreciseBeforeThoseItUpdated() {
         Task other = new Task();
         other.pressing = true;
         other.at(500);
@@ -263,7 +263,7 @@ class DeadlineQueueTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void agreesWithAPlainScan(int seed) {
+    void agreesWithLinearScan(int seed) {
         Random random = new Random(seed);
         List<Task> tasks = IntStream.range(0, 40).mapToObj(_ -> new Task()).toList();
         long now = 0;

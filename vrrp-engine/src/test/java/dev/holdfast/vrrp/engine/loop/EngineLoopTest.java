@@ -80,14 +80,14 @@ class EngineLoopTest {
     }
 
     @Test
-    void theTimersClockIsTheJvms() throws Exception {
+    void timerClockMatchesJvmClock() throws Exception {
         long before = EngineLoop.now();
         long met = in(50).met.get(10, TimeUnit.SECONDS);
         assertThat(met - before).isBetween(50 * MILLI, 5_000 * MILLI);
     }
 
     @Test
-    void aPressingDeadlineIsNeverMetBeforeItsTime() throws Exception {
+    void neverExpiresPreciseDeadlineEarly() throws Exception {
         for (int i = 1; i <= 20; i++) {
             Once once = new Once();
             once.pressing = true;
@@ -103,7 +103,7 @@ class EngineLoopTest {
     }
 
     @Test
-    void anEarlierDeadlineIsNotHeldUpByALaterOne() throws Exception {
+    void laterDeadlineDoesNotDelayEarlierOne() throws Exception {
         Once late = in(60_000);
         Once early = in(20);
         early.met.get(10, TimeUnit.SECONDS);
@@ -111,7 +111,7 @@ class EngineLoopTest {
     }
 
     @Test
-    void aDeadlineInThePastIsMetAtOnce() throws Exception {
+    void expiresPastDeadlineImmediately() throws Exception {
         in(-1_000).met.get(10, TimeUnit.SECONDS);
     }
 
@@ -153,7 +153,7 @@ class EngineLoopTest {
     }
 
     @Test
-    void aRealTimeLoopDoesNotSpinOnACallerThatItHasPreempted() throws Exception {
+    void realTimeLoopDoesNotSpinOnPreemptedCaller() throws Exception {
         assumeTrue(loop.call(() -> RealTimeScheduling.set(true)).join().isEmpty(), "needs real-time scheduling");
         Ticker ticker = loop.call(() -> {
                     pinToOneCpu();
@@ -179,7 +179,7 @@ class EngineLoopTest {
     }
 
     @Test
-    void aTaskThatFailsLeavesTheLoopRunning() {
+    void survivesFailingTask() {
         assertThatThrownBy(() -> loop.call(() -> {
                             throw new IllegalStateException("on purpose");
                         })
@@ -189,7 +189,7 @@ class EngineLoopTest {
     }
 
     @Test
-    void aTaskAfterTheEndFailsClearly() {
+    void rejectsTaskAfterStop() {
         loop.shutdown().join();
         assertThatThrownBy(() -> loop.call(() -> 42).join()).hasMessageContaining("the engine is stopped");
     }

@@ -12,14 +12,14 @@ class EventTimeTest {
     private final EventTime moment = new EventTime(() -> wall, () -> nanos);
 
     @Test
-    void aClockThatIsSetLaterMovesWhatHappenedBefore() {
+    void shiftsEarlierEventsWhenClockIsSet() {
         nanos += 60 * SECOND;
         wall = Instant.parse("2026-12-24T18:01:00Z");
         assertThat(moment.onWallClock()).isEqualTo("2026-12-24T18:00:00Z");
     }
 
     @Test
-    void theMomentStaysTheSameWhileTheClockOnlyGoesOn() {
+    void staysConstantWhileClockRunsNormally() {
         nanos += 60 * SECOND;
         wall = wall.plusSeconds(60).plusNanos(1234);
         assertThat(moment.onWallClock()).isEqualTo(Instant.EPOCH);

@@ -20,7 +20,7 @@ class FloodLimiterTest {
     }
 
     @Test
-    void whatAnHonestNetworkSendsPasses() {
+    void passesNormalTraffic() {
         for (int second = 0; second < 10; second++) {
             pass(FloodLimiter.MAX_PER_SECOND, second * SECOND);
         }
@@ -28,7 +28,7 @@ class FloodLimiterTest {
     }
 
     @Test
-    void aFloodShutsItForAMomentAndShutsItAgainWhenItGoesOn() {
+    void blocksFloodBrieflyAndAgainIfItContinues() {
         pass(FloodLimiter.MAX_PER_SECOND + 1, SECOND);
         assertThat(done).containsExactly("shut");
         deadlines.expireDue(SECOND + FloodLimiter.BLOCK_NANOS);
@@ -38,7 +38,7 @@ class FloodLimiterTest {
     }
 
     @Test
-    void itIsShutAgainForWhatStillComes() {
+    void blocksAgainIfFloodPassesBlock() {
         pass(2 * (FloodLimiter.MAX_PER_SECOND + 1), SECOND);
         deadlines.expireDue(SECOND + FloodLimiter.BLOCK_NANOS);
         assertThat(done).containsExactly("shut", "shut", "open");

@@ -50,7 +50,7 @@ class RealTimeSchedulingTest {
     }
 
     @Test
-    void itAndTheVirtualMachinesThreadAreScheduledInRealTimeAndOrdinarilyAgain() throws InterruptedException {
+    void switchesLoopAndVmThreadToRealTimeAndBack() throws InterruptedException {
         assumeTrue("root".equals(System.getProperty("user.name")) && Files.isReadable(SELF), "needs root and /proc");
         OnThread thread = new OnThread();
         thread.start();

@@ -17,7 +17,7 @@ class AddressConflictDetectorTest {
     }
 
     @Test
-    void twoMastersInATakeOverAreNoConflict() {
+    void ignoresOverlapDuringTakeOver() {
         assertThat(claim(1.0, 7)).isFalse();
         assertThat(claim(2.5, 7)).isFalse();
         assertThat(claim(4.0, 7)).isFalse();
@@ -26,7 +26,7 @@ class AddressConflictDetectorTest {
     }
 
     @Test
-    void oneThatGoesOnForMoreThanThreeAdvertsIsAConflictOnce() {
+    void reportsConflictOnceAfterThreeAdverts() {
         claim(1.0, 7);
         assertThat(claim(4.1, 7)).isTrue();
         assertThat(claim(7, 7)).isFalse();
@@ -35,7 +35,7 @@ class AddressConflictDetectorTest {
     }
 
     @Test
-    void anotherHostInTheSameConflictIsTold() {
+    void reportsFurtherHostInSameConflict() {
         claim(1.0, 7);
         claim(4.1, 7);
         assertThat(claim(5, 8)).isTrue();
@@ -43,7 +43,7 @@ class AddressConflictDetectorTest {
     }
 
     @Test
-    void whoeverMakesUpHostsIsToldOfAFewTimes() {
+    void limitsReportsOfForgedHosts() {
         claim(1.0, 7);
         long told = LongStream.range(0, 10_000).filter(mac -> claim(5, mac)).count();
         assertThat(told).isBetween(2L, 10L);
@@ -51,7 +51,7 @@ class AddressConflictDetectorTest {
     }
 
     @Test
-    void itIsOverWhenSomeProbesWereNotAnswered() {
+    void endsConflictAfterUnansweredProbes() {
         claim(1.0, 7);
         claim(4.1, 7);
         assertThat(watch.ended(5 * SECOND)).isEmpty();
@@ -61,14 +61,14 @@ class AddressConflictDetectorTest {
     }
 
     @Test
-    void claimsFarApartAreTwoTakeOversAndNoConflict() {
+    void treatsDistantClaimsAsSeparateTakeOvers() {
         claim(1.0, 7);
         assertThat(claim(60, 7)).isFalse();
         assertThat(claim(61, 7)).isFalse();
     }
 
     @Test
-    void aClaimIsNewUntilOneWasHeardOfLate() {
+    void remembersOnlyRecentClaims() {
         assertThat(watch.isClaimed(SECOND, VIP)).isFalse();
         claim(1.0, 7);
         assertThat(watch.isClaimed(2 * SECOND, VIP)).isTrue();
@@ -79,7 +79,7 @@ class AddressConflictDetectorTest {
     }
 
     @Test
-    void announcementsGoOnAfterOneUnansweredProbe() {
+    void resumesAnnouncementsAfterOneUnansweredProbe() {
         claim(1.0, 7);
         claim(4.1, 7);
         assertThat(watch.isOpen(8 * SECOND)).isFalse();
@@ -87,7 +87,7 @@ class AddressConflictDetectorTest {
     }
 
     @Test
-    void losingTheRoleEndsItAndForgetsTheClaims() {
+    void clearsConflictAndClaimsWhenRoleIsLost() {
         claim(1.0, 7);
         claim(4.1, 7);
         assertThat(watch.leave()).hasSize(1);

@@ -12,7 +12,7 @@ class AnnounceRateLimiterTest {
     private final AnnounceRateLimiter pacer = new AnnounceRateLimiter(new DeadlineQueue(0, () -> 0));
 
     @Test
-    void fiftyAddressesASecondAreRefreshedHoweverManyThereAre() {
+    void refreshesFiftyAddressesPerSecondAtAnyCount() {
         for (int i = 0; i < 255; i++) {
             assertThat(pacer.reserveRefresh(SECOND, 1)).isEqualTo(SECOND + i * SECOND / 50);
         }

@@ -55,7 +55,7 @@ class AnnounceScheduleTest {
     }
 
     @Test
-    void aBurstStartsAtOnceAndAnotherComesAfterTheDelay() {
+    void sendsOneBurstImmediatelyAndOneAfterDelay() {
         AnnounceSchedule schedule = schedule(0);
         schedule.start(START);
         assertThat(walk(schedule, 20))
@@ -74,7 +74,7 @@ class AnnounceScheduleTest {
 
     /** A MASTER that was cut off can't know who else announced its addresses, nor when the cut was mended. */
     @Test
-    void byDefaultNoNeighbourIsLedWrongForLongerThanASecond() {
+    void correctsNeighboursWithinOneSecondByDefault() {
         AnnounceSchedule schedule = new AnnounceSchedule(AnnounceSpec.DEFAULT);
         schedule.start(START);
         long last = START;
@@ -87,7 +87,7 @@ class AnnounceScheduleTest {
     }
 
     @Test
-    void aRefreshComesThatLongAfterTheLastWordAgainAndAgain() {
+    void refreshesPeriodicallyAfterLastAnnouncement() {
         AnnounceSchedule schedule = schedule(1, 5, 100, 2, 1, 30, 2);
         schedule.start(START);
         assertThat(walk(schedule, 6))
@@ -101,7 +101,7 @@ class AnnounceScheduleTest {
     }
 
     @Test
-    void aRefreshThatIsDueBeforeTheSecondBurstDoesNotReplaceIt() {
+    void earlyRefreshDoesNotReplaceSecondBurst() {
         AnnounceSchedule schedule = schedule(1, 5, 100, 2, 1, 2, 1);
         schedule.start(START);
         assertThat(walk(schedule, 5))
@@ -109,14 +109,14 @@ class AnnounceScheduleTest {
     }
 
     @Test
-    void withoutADelayThereIsNoSecondBurst() {
+    void sendsNoSecondBurstWithoutDelay() {
         AnnounceSchedule schedule = schedule(1, 0, 100, 2, 1, 0, 1);
         schedule.start(START);
         assertThat(walk(schedule, 20)).containsExactly("0 NEWS");
     }
 
     @Test
-    void withoutSpacingABurstIsDueInOneHeap() {
+    void sendsWholeBurstAtOnceWithoutSpacing() {
         AnnounceSchedule schedule = schedule(3, 0, 0, 2, 1, 0, 1);
         schedule.start(START);
         assertThat(takeAt(schedule, 0)).isEqualTo(Due.NEWS);
@@ -126,7 +126,7 @@ class AnnounceScheduleTest {
     }
 
     @Test
-    void nothingIsDueBeforeTheStartAndAfterACancel() {
+    void schedulesNothingBeforeStartOrAfterCancel() {
         AnnounceSchedule schedule = schedule(30);
         assertThat(takeAt(schedule, 0)).isEqualTo(Due.NOTHING);
         schedule.start(START);
@@ -137,7 +137,7 @@ class AnnounceScheduleTest {
     }
 
     @Test
-    void aStartInTheMiddleStartsOver() {
+    void restartsOnSecondStart() {
         AnnounceSchedule schedule = schedule(0);
         schedule.start(START - 250 * MILLI);
         schedule.take(START - 250 * MILLI);
@@ -146,7 +146,7 @@ class AnnounceScheduleTest {
     }
 
     @Test
-    void aLateLoopSendsOneForTheMissedOnesAndStillTheSecondBurst() {
+    void coalescesMissedAnnouncementsAndKeepsSecondBurst() {
         AnnounceSchedule schedule = schedule(30);
         schedule.start(START);
         assertThat(takeAt(schedule, 1_000)).isEqualTo(Due.NEWS);
@@ -154,7 +154,7 @@ class AnnounceScheduleTest {
     }
 
     @Test
-    void aRivalIsContradictedByItsOwnRepeatAndDelay() {
+    void usesSeparateRepeatAndDelayForRival() {
         AnnounceSchedule schedule = schedule(1, 0, 100, 2, 1, 0, 1);
         schedule.start(START - 10_000 * MILLI);
         schedule.take(START - 10_000 * MILLI);
@@ -164,7 +164,7 @@ class AnnounceScheduleTest {
     }
 
     @Test
-    void theFirstWordAboutTheAddressesIsAStartWhoeverAsksForIt() {
+    void treatsFirstRepeatRequestAsStart() {
         AnnounceSchedule schedule = schedule(3, 0, 100, 0, 0, 0, 1);
         schedule.again(START);
         assertThat(walk(schedule, 20)).hasSize(3);
@@ -173,7 +173,7 @@ class AnnounceScheduleTest {
     }
 
     @Test
-    void aRivalAtAHundredAdvertsASecondIsContradictedByTheSpacing() {
+    void limitsAnswersToFastRivalBySpacing() {
         AnnounceSchedule schedule = schedule(0);
         schedule.start(START);
         int said = 0;
@@ -185,7 +185,7 @@ class AnnounceScheduleTest {
     }
 
     @Test
-    void aRivalDoesNotShortenTheBurstOfATakeOver() {
+    void rivalDoesNotShortenTakeOverBurst() {
         AnnounceSchedule schedule = schedule(5, 5, 100, 1, 0, 0, 1);
         schedule.start(START);
         takeAt(schedule, 0);

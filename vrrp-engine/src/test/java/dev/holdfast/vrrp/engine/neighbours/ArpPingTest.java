@@ -19,7 +19,7 @@ class ArpPingTest {
         "fe80::1, 64, fe80::2, false",
         "10.0.0.60, 24, fe80::2, false",
     })
-    void aNeighbourIsInTheSameSubnetAndAnotherHost(String own, int prefix, String other, boolean expected) {
+    void acceptsOnlyOtherHostsInSubnetAsNeighbours(String own, int prefix, String other, boolean expected) {
         assertThat(ArpPing.isOnLink(IpAddress.parse(own), prefix, IpAddress.parse(other)))
                 .isEqualTo(expected);
     }

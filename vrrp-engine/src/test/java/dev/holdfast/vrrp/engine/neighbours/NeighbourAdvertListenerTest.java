@@ -38,7 +38,7 @@ class NeighbourAdvertListenerTest {
     }
 
     @Test
-    void letsTheTargetsPassAndNobodyElse() {
+    void passesOnlyWatchedTargets() {
         assertThat(passes(BOTH, 255, ONE)).isTrue();
         assertThat(passes(BOTH, 255, OTHER)).isTrue();
         for (String near : List.of("fd00:77::101", "fd00:78::100", "fd00:77:0:2::100", "fd00:77::1:0:100", "fe80::1")) {
@@ -48,12 +48,12 @@ class NeighbourAdvertListenerTest {
     }
 
     @Test
-    void whatARouterHasForwardedIsNoNeighbours() {
+    void ignoresForwardedAdvertisement() {
         assertThat(passes(BOTH, 254, ONE)).isFalse();
     }
 
     @Test
-    void aProgramIsNeverLongerThanTheKernelTakes() {
+    void keepsFilterWithinKernelLimit() {
         assertThat(NeighbourAdvertListener.filter(Collections.nCopies(454, ONE)))
                 .hasSizeLessThanOrEqualTo(4096);
         assertThat(passes(NeighbourAdvertListener.filter(Collections.nCopies(455, ONE)), 255, OTHER))

@@ -14,7 +14,7 @@ class TokenBucketTest {
 
     @ParameterizedTest
     @ValueSource(ints = {10, 37, 1000, 100_000})
-    void noSecondSeesMoreThanTheLimitAndHalfMayGoAtOnce(int limit) {
+    void limitsEachSecondAndAllowsHalfAsBurst(int limit) {
         TokenBucket budget = new TokenBucket(limit);
         Random random = new Random(limit);
         ArrayDeque<Long> lastSecond = new ArrayDeque<>();
@@ -45,7 +45,7 @@ class TokenBucketTest {
 
     @ParameterizedTest
     @ValueSource(ints = {-1, 0, 9, 100_001})
-    void otherLimitsAreRefused(int limit) {
+    void rejectsInvalidLimits(int limit) {
         assertThatThrownBy(() -> new TokenBucket(limit)).hasMessageContaining("10..100000");
     }
 }

@@ -82,12 +82,12 @@ class AddressCodecTest {
 
     @ParameterizedTest
     @MethodSource("recordings")
-    void readsWhatAKernelSent(String name, NetlinkMessage expected) {
+    void readsCapturedKernelMessages(String name, NetlinkMessage expected) {
         assertThat(read(RECORDED.get(name))).containsExactly(expected);
     }
 
     @Test
-    void readsEveryMessageOfADump() {
+    void readsEveryMessageOfDump() {
         assertThat(read(RECORDED.get("dump")))
                 .containsExactly(
                         new NetlinkMessage.NewAddress(address(1, "127.0.0.1", 8, 0x80, 254)),
@@ -96,21 +96,21 @@ class AddressCodecTest {
     }
 
     @Test
-    void tellsALinkWithACarrierFromOneWithout() {
+    void readsCarrierState() {
         assertThat(new Link(2, "e1", 0x11003, 0)).returns(true, Link::isUp).returns(false, Link::hasCarrier);
         assertThat(new Link(2, "e1", 0x11043, 0)).returns(true, Link::isUp).returns(true, Link::hasCarrier);
         assertThat(new Link(2, "e1", 0x1002, 0x020000000102L).macBytes()).containsExactly(2, 0, 0, 0, 1, 2);
     }
 
     @Test
-    void aDumpThatWasDisturbedSaysSo() {
+    void reportsInterruptedDump() {
         byte[] bytes = RECORDED.get("dump-done").clone();
         bytes[6] |= 0x10;
         assertThat(read(bytes)).containsExactly(new NetlinkMessage.Done(9, false));
     }
 
     @Test
-    void aRequestReadsBackAsWhatItAsksFor() {
+    void roundTripsRequest() {
         ByteBuffer out = ByteBuffer.allocate(2 * NetlinkCodec.MAX_REQUEST);
         HostAddress vip = new HostAddress(3, IpAddress.parse("10.77.0.100"), 24, 0, 0, HostAddress.HOLDFAST);
         AddressCodec.addAddress(out, 5, AddressRequest.of(vip, 0));
@@ -127,7 +127,7 @@ class AddressCodecTest {
 
     /** Else each of our own would be a change of the host, at which all instances look. */
     @Test
-    void whetherAnAddressIsTheFirstOfItsSubnetMakesItNoOther() {
+    void ignoresSecondaryFlag() {
         ByteBuffer out = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST);
         HostAddress second = address(3, "10.77.0.100", 24, HostAddress.IFA_F_SECONDARY, 0);
         AddressCodec.addAddress(out, 5, AddressRequest.of(second, 0));
@@ -136,7 +136,7 @@ class AddressCodecTest {
     }
 
     @Test
-    void aLifetimeIsPreferredAndValidAlikeAndForEverIsAllOnes() {
+    void writesEqualLifetimesAndAllOnesForInfinity() {
         ByteBuffer out = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST);
         AddressCodec.renewAddress(out, 5, AddressRequest.of(address(3, "fd00::70", 128, 0, 0), 4));
         // struct ifa_cacheinfo is last: preferred, valid, created, updated.
@@ -149,7 +149,7 @@ class AddressCodecTest {
     }
 
     @Test
-    void aTypeThatDoesNotMatterIsPassedOver() {
+    void skipsIrrelevantMessageType() {
         byte[] route = RECORDED.get("address-added").clone();
         route[4] = 24;
         assertThat(read(route)).isEmpty();
@@ -157,7 +157,7 @@ class AddressCodecTest {
 
     /** Wireless extensions tell of each scan: the name, and nothing of the MAC that the link has. */
     @Test
-    void aScanOfAWirelessInterfaceSaysNothingOfTheLink() {
+    void ignoresWirelessScanEvent() {
         ByteBuffer scan = ByteBuffer.allocate(48).order(ByteOrder.nativeOrder());
         scan.putInt(48).putShort((short) 16).putShort((short) 0).putInt(0).putInt(0);
         scan.putInt(0).putInt(3).putInt(0x11043).putInt(0);
@@ -167,7 +167,7 @@ class AddressCodecTest {
     }
 
     @Test
-    void everyCutOffMessageIsNoticed() {
+    void detectsEveryTruncatedMessage() {
         byte[] whole = RECORDED.get("address-added");
         for (int length = 1; length < whole.length; length++) {
             List<NetlinkMessage> messages = new ArrayList<>();
@@ -184,7 +184,7 @@ class AddressCodecTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void garbageNeverThrows(int seed) {
+    void neverThrowsOnGarbage(int seed) {
         Random random = new Random(seed);
         List<byte[]> seedBytes = List.copyOf(RECORDED.values());
         for (int i = 0; i < 400; i++) {

@@ -19,12 +19,12 @@ class AddressOwnershipTest {
         "unknown, true",
         "99999999999.1, true"
     })
-    void linuxKeepsWhoAddedAnAddressSince518(String release, boolean expected) {
+    void detectsAddressProtocolSupportFromLinux518(String release, boolean expected) {
         assertThat(AddressOwnership.keepsProtocol(release)).isEqualTo(expected);
     }
 
     @Test
-    void beforeThatOursAreKnownByWhatNobodyElseGivesAnAddress() {
+    void recognizesOwnAddressesByMarkersOnOlderKernels() {
         int nodad = HostAddress.IFA_F_NODAD;
         assertThat(AddressOwnership.protocol(IpFamily.IPV4, AddressOwnership.FLAG | nodad, 0))
                 .isEqualTo(HostAddress.HOLDFAST);

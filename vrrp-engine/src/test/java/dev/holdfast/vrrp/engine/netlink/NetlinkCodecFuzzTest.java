@@ -24,7 +24,7 @@ class NetlinkCodecFuzzTest {
 
     @MethodSource("recordings")
     @FuzzTest
-    void anyBytesAreReadWithinTheirLimit(byte[] bytes) {
+    void staysInBoundsOnAnyBytes(byte[] bytes) {
         ByteBuffer exact = ByteBuffer.wrap(bytes).asReadOnlyBuffer();
         List<NetlinkMessage> messages = new ArrayList<>();
         boolean complete = NetlinkCodec.read(exact, messages::add);

@@ -27,7 +27,7 @@ class RoutingTextTest {
             fd00:1::/64 dev eth0 metric 0x10                         | fd00:1::/64 dev eth0 metric 16
             default nexthop via fd00::1 weight 1 nexthop via fd00::2 | default inet6 nexthop via fd00::1 nexthop via fd00::2
             """)
-    void aRouteIsReadAndWritten(String text, String canonical) {
+    void parsesAndFormatsRoute(String text, String canonical) {
         VirtualRoute route = VirtualRoute.parse(text);
         assertThat(route).hasToString(canonical);
         assertThat(VirtualRoute.parse(canonical)).isEqualTo(route);
@@ -61,7 +61,7 @@ class RoutingTextTest {
             default nexthop via 10.0.0.1 table 7        | before the first nexthop
             blackhole default nexthop via 10.0.0.1      | has no via
             """)
-    void aWrongRouteIsRefusedWithWhy(String text, String why) {
+    void rejectsInvalidRouteWithReason(String text, String why) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> VirtualRoute.parse(text))
                 .withMessageContaining(why);
@@ -78,7 +78,7 @@ class RoutingTextTest {
             inet6 table 7                                     | from all table 7 priority 16384 inet6
             from fd00::70 unreachable                         | from fd00::70 unreachable priority 16384
             """)
-    void aRuleIsReadAndWritten(String text, String canonical) {
+    void parsesAndFormatsRule(String text, String canonical) {
         VirtualRule rule = VirtualRule.parse(text);
         assertThat(rule).hasToString(canonical);
         assertThat(VirtualRule.parse(canonical)).isEqualTo(rule);
@@ -99,7 +99,7 @@ class RoutingTextTest {
                 "fwmark 1/ table 7",
                 "table"
             })
-    void aWrongRuleIsRefused(String text) {
+    void rejectsInvalidRule(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> VirtualRule.parse(text));
     }
 }
