@@ -71,7 +71,9 @@ class LabTest {
                 .as("Master_Down_Interval: three intervals and a skew")
                 .isGreaterThan(Duration.ofMillis(300));
         assertThat(gap.before()).contains("a");
-        assertThat(probe.longestGapSince(beforeCut).length()).isGreaterThanOrEqualTo(gap.length());
+        assertThat(probe.longestGapSince(beforeCut).length())
+                .as("nobody answers between the cut and b's announcement")
+                .isGreaterThanOrEqualTo(Duration.between(cut, announced));
         assertThat(gap.from()).as("the last question that a answered").isBeforeOrEqualTo(cut);
         assertThat(gap.to()).as("the first question that b answered").isBetween(announced, answered);
 
