@@ -52,7 +52,7 @@ class DocumentationTest {
     void loadsEveryDocumentedConfiguration(String block, @TempDir Path folder) throws Exception {
         // A snippet that defines no instance is appended to a minimal configuration.
         String base = block.contains("virtual-router-id") ? "" : """
-                holdfast.vrrp.instances.VI_1 { interface = eth0, virtual-router-id = 51, addresses = ["10.0.0.70/24"] }
+                holdfast.vrrp.instances.VI_1 { interface = eth0, virtual-router-id = 51, addresses = ["192.168.1.70/24"] }
                 holdfast.peers.secret.file = "/etc/holdfast/holdfast.secret"
                 """;
         Path file = Files.writeString(folder.resolve("holdfast.conf"), base + block);
@@ -67,6 +67,12 @@ class DocumentationTest {
         assertThat(DEV_COMMAND.matcher(read(ROOT.resolve("README.md"))).results())
                 .isNotEmpty()
                 .allSatisfy(command -> assertThat(dev).contains("\n  " + command.group(1) + ")"));
+    }
+
+    /** Docker gives 10.0.0.0/24 to the ingress network. On hosts in that subnet, a port in the mesh serves nobody. */
+    @Test
+    void examplesAvoidIngressSubnet() throws IOException {
+        assertThat(pages().stream().flatMap(String::lines)).noneMatch(line -> line.contains("10.0.0."));
     }
 
     /** The lab's {@code TutorialTest} runs the tutorial's commands, and so covers the README's too. */
@@ -96,7 +102,7 @@ class DocumentationTest {
     @Test
     void keepsPackagedConfigurationUnchanged() {
         assertThat(ROOT.resolve("deploy/holdfast.conf"))
-                .hasDigest("SHA-256", "ef96028c8301fad1afe80f61bddc357e67e9d6b1eb61e0e3cfbbfd36d9b353d7");
+                .hasDigest("SHA-256", "93cd9aedb810b910c24067335f9f4ed259c44c958cfcc68caa08f00c4df7aeca");
     }
 
     /** Returns the arguments of each {@code holdfast} command in a code block or in inline code. */

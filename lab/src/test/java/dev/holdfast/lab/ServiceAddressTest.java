@@ -111,7 +111,7 @@ class ServiceAddressTest {
     private static void awaitNameServer(Dockerd engine, Host client, Lab lab) {
         lab.awaitSoleHolder(engine.host(), ADDRESS, SOON);
         assertThat(client.exec("busybox", "nslookup", "-type=a", "nas.home.arpa.", ADDRESS))
-                .contains("10.0.0.20");
+                .contains("192.168.1.20");
         String container = Examples.awaitHealthy(engine);
         Await.until(
                 "the client in the log",

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 @Tag("soak")
 class TutorialTest {
     private static final Duration SOON = Duration.ofMinutes(3);
-    private static final String COMPUTER = "10.0.0.1";
+    private static final String COMPUTER = "192.168.1.1";
     private static final Pattern STEP =
             Pattern.compile("(?s)```sh\\n(?<block>.*?)```|\\*\\*(?<cable>Unplug|Plug) (?<host>\\w+)");
     private static final String WHOAMI =
@@ -55,7 +55,7 @@ class TutorialTest {
                 Await.until(
                         "a message about the move",
                         SOON,
-                        () -> messages.stream().anyMatch(text -> text.contains("10.0.0.70 is on cube02")));
+                        () -> messages.stream().anyMatch(text -> text.contains("192.168.1.70 is on cube02")));
             } else {
                 host(step.group("host")).host().link().plug();
                 Await.until(
@@ -69,7 +69,7 @@ class TutorialTest {
         }
 
         assertThat(output("holdfast status")).contains("MASTER", "cube01", "cube02", "cube03");
-        assertThat(output("holdfast history")).contains("cube02 takes 10.0.0.70");
+        assertThat(output("holdfast history")).contains("cube02 takes 192.168.1.70");
         assertThat(output("sudo holdfast whatif --lose cube01,cube02")).contains("cube03", "heal");
         host("cube01")
                 .run("test", "-f", "/usr/share/doc/holdfast/docs/how-to/install.md")
@@ -132,7 +132,7 @@ class TutorialTest {
     private void bootHosts(Lab lab) throws IOException {
         Path deb = DebianPackageTest.build("1.0.0", lab.folder());
         for (int i = 0; i < 3; i++) {
-            Host host = lab.host("cube0" + (i + 1), "eth0", "10.0.0." + (60 + i) + "/24");
+            Host host = lab.host("cube0" + (i + 1), "eth0", "192.168.1." + (60 + i) + "/24");
             host.exec("ip", "route", "add", "default", "via", COMPUTER);
             Debian debian = Debian.bootBeside(Dockerd.start(host, lab), lab, DebianRoot.of("trixie", "sudo"));
             // systemd has taken the name from the shared file system.

@@ -136,7 +136,7 @@ record DoctorCommand(Output output) implements Subcommand {
             String lines = String.join("\n", result.firewallCommands());
             text.append("If the hosts have a firewall, one of these lines opens it. Run it on each host");
             if (lines.contains(Doctor.SUBNET_PLACEHOLDER)) {
-                text.append(". Replace NETWORK with the hosts' subnet, such as 10.0.0.0/24");
+                text.append(". Replace NETWORK with the hosts' subnet, such as 192.168.1.0/24");
             }
             text.append(":\n").append(lines.indent(4));
         }

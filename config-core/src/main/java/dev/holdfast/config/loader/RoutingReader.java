@@ -14,8 +14,8 @@ import java.util.function.Function;
 final class RoutingReader {
     // The ACCEPTED_ constants describe valid values in error messages.
     private static final String ACCEPTED_ROUTES =
-            "a list of routes, such as \"default via 10.0.0.1 dev eth0 table 100\"";
-    private static final String ACCEPTED_RULES = "a list of rules, such as \"from 10.0.0.70 table 100\"";
+            "a list of routes, such as \"default via 192.168.1.1 dev eth0 table 100\"";
+    private static final String ACCEPTED_RULES = "a list of rules, such as \"from 192.168.1.70 table 100\"";
 
     private RoutingReader() {}
 

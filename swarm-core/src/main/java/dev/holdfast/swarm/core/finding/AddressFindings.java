@@ -233,7 +233,7 @@ public final class AddressFindings {
                     FindingCode.ADDRESS_NOT_ALLOWED,
                     service,
                     "The label holdfast.address of " + service + " is not an IP address",
-                    List.of("Write it without a prefix length or a port, as in holdfast.address: 10.0.0.53"));
+                    List.of("Write it without a prefix length or a port, as in holdfast.address: 192.168.1.53"));
         }
         return new Finding(
                 FindingCode.ADDRESS_NOT_ALLOWED,
