@@ -1,6 +1,6 @@
 # Holdfast as a container, on each host. Never as a Swarm service: it must work when the Swarm does not.
-#   docker compose run --rm holdfast init      on the first host; on the others: join ADDRESS
-#   docker compose up -d
+#   sudo docker compose run --rm holdfast init      on the first host; on the others: join ADDRESS
+#   sudo docker compose up -d
 services:
   holdfast:
     image: holdfast:1.0.0-rc.1

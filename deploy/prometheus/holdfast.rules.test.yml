@@ -47,7 +47,7 @@ tests:
           - exp_labels: {severity: critical, job: holdfast, instance: "a:9651"}
             exp_annotations:
               summary: "The agent at a:9651 can't be asked"
-              description: "The host is down or cut off, or its agent has ended: systemctl status holdfast, journalctl -u holdfast."
+              description: "The host is down or cut off, or its agent has ended: systemctl status holdfast, sudo journalctl -u holdfast."
       - alertname: HoldfastAgentDown
         eval_time: 8m
         exp_alerts: []
@@ -191,7 +191,7 @@ tests:
           - exp_labels: {severity: warning, job: holdfast, instance: "a:9651", result: success}
             exp_annotations:
               summary: "a:9651 re-formed the Swarm by force (success)"
-              description: "See its journal, and whether all managers are back: docker node ls."
+              description: "See its journal, and whether all managers are back: sudo docker node ls."
       # Without a leader the number of managers means nothing; with one it does.
       - alertname: HoldfastForced
         eval_time: 70m

@@ -29,7 +29,7 @@ groups:
           severity: critical
         annotations:
           summary: "The agent at {{ $labels.instance }} can't be asked"
-          description: "The host is down or cut off, or its agent has ended: systemctl status holdfast, journalctl -u holdfast."
+          description: "The host is down or cut off, or its agent has ended: systemctl status holdfast, sudo journalctl -u holdfast."
 
       - alert: HoldfastAgentHangs
         expr: holdfast_up == 0
@@ -101,4 +101,4 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} re-formed the Swarm by force ({{ $labels.result }})"
-          description: "See its journal, and whether all managers are back: docker node ls."
+          description: "See its journal, and whether all managers are back: sudo docker node ls."

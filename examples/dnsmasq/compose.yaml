@@ -1,6 +1,6 @@
 # A name server on two or more hosts, behind one address. It needs no Swarm.
-#   sudo holdfast address allow 192.168.1.53      on one host
-#   ADDRESS=192.168.1.53 docker compose up -d     on each host
+#   sudo holdfast address allow 192.168.1.53           on one host
+#   sudo ADDRESS=192.168.1.53 docker compose up -d     on each host
 # If systemd-resolved has port 53, set DNSStubListener=no in /etc/systemd/resolved.conf.
 services:
   dns:

@@ -1,6 +1,6 @@
 # nginx on every node, behind an address of its own.
 #   sudo holdfast address allow 192.168.1.80
-#   ADDRESS=192.168.1.80 docker stack deploy -c stack.yaml site
+#   sudo ADDRESS=192.168.1.80 docker stack deploy -c stack.yaml site
 version: "3.8"
 services:
   nginx:

@@ -75,6 +75,15 @@ class DocumentationTest {
         assertThat(pages().stream().flatMap(String::lines)).noneMatch(line -> line.contains("10.0.0."));
     }
 
+    @Test
+    void instructionsRunDockerWithSudo() throws IOException {
+        try (Stream<Path> howTos = Files.list(ROOT.resolve("docs/how-to"))) {
+            assertThat(Stream.concat(howTos, Stream.of(ROOT.resolve("README.md"), ROOT.resolve("docs/tutorial.md")))
+                            .flatMap(page -> read(page).lines()))
+                    .noneMatch(line -> line.matches("(\\w+=\\S+ )?docker .*"));
+        }
+    }
+
     /** The lab's {@code TutorialTest} runs the tutorial's commands, and so covers the README's too. */
     @Test
     void readmeSetupCommandsAppearInTutorial() {
