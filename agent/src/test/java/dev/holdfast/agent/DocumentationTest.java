@@ -30,6 +30,7 @@ class DocumentationTest {
             Pattern.compile("(?m)^(?:sudo )?holdfast ([a-z-][^\n]*)$|`(?:sudo )?holdfast ([a-z][^`\n]*)`");
 
     private static final Pattern DEV_COMMAND = Pattern.compile("(?m)^(?:sudo )?\\./dev (\\w+)");
+    private static final Pattern FILE_LINK = Pattern.compile("]\\((?!https:)([^)#]+)");
 
     /** Returns the text of the README and of every Markdown page. */
     private static List<String> pages() throws IOException {
@@ -82,6 +83,14 @@ class DocumentationTest {
                             .flatMap(page -> read(page).lines()))
                     .noneMatch(line -> line.matches("(\\w+=\\S+ )?docker .*"));
         }
+    }
+
+    /** The site's build checks the links of the other pages. */
+    @Test
+    void readmeLinksOnlyToExistingFiles() {
+        assertThat(FILE_LINK.matcher(read(ROOT.resolve("README.md"))).results().map(link -> link.group(1)))
+                .isNotEmpty()
+                .allSatisfy(file -> assertThat(ROOT.resolve(file)).exists());
     }
 
     /** The lab's {@code TutorialTest} runs the tutorial's commands, and so covers the README's too. */
