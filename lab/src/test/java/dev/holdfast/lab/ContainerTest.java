@@ -26,7 +26,7 @@ class ContainerTest {
     private static final Duration SOON = Duration.ofSeconds(90);
     private static final Duration LONG = Duration.ofMinutes(5);
     private static final String AGENT = "agent.Main run";
-    private static final String START = "To start Holdfast: docker compose up -d";
+    private static final String START = "To start Holdfast: sudo docker compose up -d";
 
     @TempDir
     private static Path folder;
@@ -134,7 +134,8 @@ class ContainerTest {
     private static void formCluster(Lab lab, List<Dockerd> engines) {
         Dockerd first = engines.getFirst();
         assertThat(on(first, "docker-compose run --rm -T holdfast init --vip " + Router.VIP))
-                .contains(START);
+                .contains(START, "sudo docker exec -it holdfast holdfast token")
+                .doesNotContain("sudo holdfast");
         on(first, "docker-compose up -d");
         lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
         for (Dockerd other : engines.subList(1, engines.size())) {
@@ -142,7 +143,8 @@ class ContainerTest {
                             other,
                             "docker -H %s exec holdfast holdfast token | docker-compose run --rm -T holdfast join --token-file - %s"
                                     .formatted(first.url(), Router.VIP)))
-                    .contains("Joined as " + other.host().name(), START);
+                    .contains("Joined as " + other.host().name(), START)
+                    .doesNotContain("sudo holdfast");
             on(other, "docker-compose up -d");
         }
         engines.forEach(engine -> awaitHealth(engine, "healthy"));

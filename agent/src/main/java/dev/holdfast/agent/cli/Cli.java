@@ -105,7 +105,8 @@ public final class Cli {
         if (LogSetup.isStderrJournal(System.getenv())) {
             errors = withJournalPriorities(errors);
         }
-        return new Cli(runner, new Output(out, errors, Terminal.ofThisProcess(System.getenv())));
+        return new Cli(
+                runner, new Output(out, Output.adaptingCommands(errors), Terminal.ofThisProcess(System.getenv())));
     }
 
     /**

@@ -53,7 +53,7 @@ record DroppedCommand(Output output) implements Subcommand {
             if (name.isPresent() && change.type() != DroppedChange.ChangeType.REMOVED) {
                 Optional<String> json = agent.send("dropped-spec", change, DroppedHandler.SpecResponse.class)
                         .json();
-                output.out().println(json.orElse("Its spec was not kept: it is secret, or too large."));
+                output.out().print(json.orElse("Its spec was not kept: it is secret, or too large.") + "\n");
             }
         }
         return ExitCode.DONE;

@@ -5,6 +5,7 @@ import dev.holdfast.agent.cli.init.InitConfigFile;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
 import dev.holdfast.agent.runtime.DefaultPaths;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.config.loader.HoconLoader;
@@ -196,7 +197,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         InitConfigFile configFile = wizard.collectSettings(location);
         String address = location.vip().address().toString();
         Optional<URI> alerts = wizard.chooseAlertUrl();
-        ConfigDraft draft = createDraft(parsed, file, configFile.text(), alerts);
+        ConfigDraft draft = createDraft(parsed, file, HostCommands.adapt(configFile.text()), alerts);
         boolean joinsExistingRouter = location.master().isPresent();
         String nextSteps;
         if (joinsExistingRouter) {
@@ -240,7 +241,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         String comment = alerts.isEmpty()
                 ? ""
                 : "# Only the first value. To change it on all hosts: sudo holdfast set alerts URL\n";
-        ConfigDraft draft = new ConfigDraft(file.equals(STDOUT) ? DefaultPaths.CONFIG_FILE : file, text + comment);
+        ConfigDraft draft = new ConfigDraft(
+                file.equals(STDOUT) ? DefaultPaths.CONFIG_FILE : file, text + HostCommands.adapt(comment));
         alerts.ifPresent(url -> draft.set("alerts.initial-url", url.toString()));
         if (parsed.hasMatchedOption("--node")) {
             draft.set("node", parsed.matchedOptionValue("--node", ""));

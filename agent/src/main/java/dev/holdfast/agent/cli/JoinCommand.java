@@ -10,6 +10,7 @@ import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.agent.runtime.log.LogSetup;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.config.loader.LoadedConfig;
@@ -210,8 +211,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         accepted.describeHealingAndChecks().forEach(line -> output.out().println("Copies " + line));
         SharedSettings adapted =
                 plan.adaptSettings(accepted, name, option(parsed, "--interface"), option(parsed, "--priority"));
-        return "# Holdfast: the settings of " + member + ", for this host. After a change: sudo holdfast reload\n"
-                + adapted.toHocon();
+        return "# Holdfast: the settings of " + member
+                + HostCommands.adapt(", for this host. After a change: sudo holdfast reload\n") + adapted.toHocon();
     }
 
     /** Prints what the operator may still have to do after a successful join. */
@@ -278,7 +279,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         String text;
         if (tokenFile == null) {
             text = output.terminal()
-                    .askSecret("The token (sudo holdfast token prints it on the other host): ")
+                    .askSecret(HostCommands.adapt("The token (sudo holdfast token prints it on the other host): "))
                     .orElseThrow(() -> new IllegalArgumentException(
                             "the token is missing: --token-file FILE, or - for standard input"));
         } else {

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.cli.Terminal.Colours;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.config.report.ConfigException;
@@ -19,11 +20,22 @@ import java.util.List;
 record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
     /**
      * Returns standard output behind a filter that replaces control characters, so that text from other hosts cannot
-     * inject terminal escape sequences.
+     * inject terminal escape sequences. {@code println} is for messages, and adapts their commands to this host;
+     * {@code print} leaves data as it is.
      */
     @Override
     public PrintWriter out() {
-        return Printable.writer(out);
+        return adaptingCommands(Printable.writer(out));
+    }
+
+    /** Returns a writer that passes each {@code println} through {@link HostCommands}. */
+    static PrintWriter adaptingCommands(PrintWriter writer) {
+        return new PrintWriter(writer) {
+            @Override
+            public void println(String line) {
+                writer.println(HostCommands.adapt(line));
+            }
+        };
     }
 
     void clearScreen() {
@@ -57,7 +69,7 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
 
     /** Prints text, with colours if the terminal supports them. */
     void printText(String text) {
-        String plain = Printable.lines(text);
+        String plain = Printable.lines(HostCommands.adapt(text));
         out.print(terminal.hasColours() ? Colours.paint(plain) : plain);
     }
 

@@ -25,7 +25,8 @@ record WhatIfCommand(Output output) implements Subcommand {
                         .paramLabel("WHAT")
                         .type(String[].class)
                         .splitRegex(",")
-                        .description("a host (cube01, 192.168.1.60), a network (eth1, 192.168.2.0/24) or a witness (gateway)")
+                        .description(
+                                "a host (cube01, 192.168.1.60), a network (eth1, 192.168.2.0/24) or a witness (gateway)")
                         .build())
                 .addOption(CommonOptions.jsonOption())
                 .addOption(CommonOptions.runDirOption());

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a configuration can be read from a pipe, which unlike a file can be read only once. Each command
- * runs in its own JVM.
+ * Runs each command in its own JVM, to test what depends on the process: its environment, and a configuration from a
+ * pipe, which unlike a file can be read only once.
  */
 @Timeout(120)
 class PipeTest {
@@ -59,6 +59,17 @@ class PipeTest {
                 /* expectedExitCode= */ 0,
                 holdfast("import", original.toString()),
                 holdfast("check", "-c", "/dev/stdin"));
+    }
+
+    @Test
+    void suggestsDockerCommandsInContainer() throws Exception {
+        ProcessBuilder logs = holdfast("logs").redirectErrorStream(true);
+        logs.environment().put("HOLDFAST_CONTAINER", "1");
+
+        assertThat(runPipeline(/* expectedExitCode= */ 2, logs)).isEqualTo("""
+                holdfast: the service manager does that: sudo docker logs holdfast
+                Try 'sudo docker exec -it holdfast holdfast --help'.
+                """);
     }
 
     @Test

@@ -23,9 +23,8 @@ import java.util.stream.Stream;
  * Every failure becomes a {@link ControlException} with a message for the user.
  */
 public final class ControlClient {
-    /** The command to suggest for starting the agent. The container image sets {@code HOLDFAST_CONTAINER}. */
-    public static final String START_COMMAND =
-            System.getenv("HOLDFAST_CONTAINER") == null ? "sudo systemctl start holdfast" : "docker compose up -d";
+    /** The command to suggest for starting the agent. */
+    public static final String START_COMMAND = "sudo systemctl start holdfast";
 
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
     private static final String START_HINT = "Start it: " + START_COMMAND;

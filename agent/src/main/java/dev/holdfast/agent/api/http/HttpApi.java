@@ -1,6 +1,7 @@
 package dev.holdfast.agent.api.http;
 
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.peer.net.Listener;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.HttpMethod;
@@ -168,7 +169,7 @@ public final class HttpApi implements AutoCloseable {
         } else if (!allowedHosts.permits(path.get(), request.headers())) {
             HttpRefusal refusal = HttpRefusal.UNKNOWN_HOST;
             streams.recordRefusal(refusal);
-            exchange.refuse(403, refusal.label() + ": " + refusal.text());
+            exchange.refuse(403, refusal.label() + ": " + HostCommands.adapt(refusal.text()));
         } else {
             serve(path.get(), request, exchange);
         }

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.api.http;
 
 import dev.holdfast.agent.api.http.HttpApi.Pages;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -28,7 +29,7 @@ record StatusPage(String contentSecurityPolicy, PageCache.Response response) {
             if (in == null) {
                 throw new IllegalStateException("the build left out the status page");
             }
-            String html = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            String html = HostCommands.adapt(new String(in.readAllBytes(), StandardCharsets.UTF_8));
             return new StatusPage(
                     "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'; "
                             + "style-src " + hash(html, "style") + "; script-src " + hash(html, "script"),

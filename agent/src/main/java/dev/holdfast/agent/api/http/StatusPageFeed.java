@@ -7,6 +7,7 @@ import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.agent.monitoring.views.StatusSource;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
 import java.time.Instant;
@@ -187,7 +188,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
             if (!page.checksum().equals(latestChecksum)) {
                 latestChecksum = page.checksum();
                 lastVersionNumber++;
-                latest = new Version(lastVersionNumber, page.json());
+                latest = new Version(lastVersionNumber, HostCommands.adapt(page.json()));
                 latestIsComplete = isComplete;
                 notifyAll();
             }

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.views;
 
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.util.LinkedHashMap;
@@ -24,7 +25,7 @@ final class FindingLog {
             if (finding.isProblem() && !hasProblem(previous, key)) {
                 LOG.warn(
                         "Problem: {} [{}]",
-                        Printable.line(finding.text()),
+                        Printable.line(HostCommands.adapt(finding.text())),
                         finding.code().label());
             }
         });

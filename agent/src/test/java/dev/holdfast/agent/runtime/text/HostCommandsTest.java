@@ -1,0 +1,55 @@
+package dev.holdfast.agent.runtime.text;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class HostCommandsTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', textBlock = """
+            To print it: sudo holdfast token   ; To print it: sudo docker exec -it holdfast holdfast token
+            See: holdfast status --verbose     ; See: sudo docker exec -it holdfast holdfast status --verbose
+            sudo holdfast join 192.168.1.70    ; sudo docker compose run --rm holdfast join 192.168.1.70
+            holdfast init: use holdfast join   ; holdfast init: use sudo docker compose run --rm holdfast join
+            sudo systemctl start holdfast      ; sudo docker compose up -d
+            sudo systemctl disable holdfast    ; sudo docker compose down
+            sudo systemctl restart holdfast    ; sudo docker restart holdfast
+            sudo journalctl -u holdfast        ; sudo docker logs holdfast
+            journalctl -u holdfast | grep hook ; sudo docker logs holdfast 2>&1 | grep hook
+            """)
+    void replacesPackageCommandsOnce(String text, String expected) {
+        assertThat(HostCommands.forContainer(text)).isEqualTo(expected);
+        assertThat(HostCommands.forContainer(expected)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "holdfast 1.0.0",
+                "holdfast is down",
+                "Wrote /etc/holdfast/holdfast.conf.",
+                "command = \"/usr/bin/holdfast handover\"",
+                "sudo systemctl restart docker"
+            })
+    void keepsOtherText(String text) {
+        assertThat(HostCommands.forContainer(text)).isEqualTo(text);
+    }
+
+    /** The commands that are left out are never suggested. */
+    @Test
+    void coversDocumentedCommands() throws IOException {
+        assertThat(Pattern.compile("(?m)^## ((?!run|completion|help|version)[a-z]+)")
+                        .matcher(Files.readString(Path.of("../docs/reference/commands.md")))
+                        .results()
+                        .map(heading -> HostCommands.forContainer("sudo holdfast " + heading.group(1))))
+                .hasSizeGreaterThan(20)
+                .allMatch(command -> command.startsWith("sudo docker "));
+    }
+}
