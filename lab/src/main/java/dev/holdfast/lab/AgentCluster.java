@@ -1,6 +1,5 @@
 package dev.holdfast.lab;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -13,10 +12,14 @@ public final class AgentCluster {
     /** The line that makes the address return to the host with the highest priority. */
     public static final String PREEMPT = "\nholdfast.vrrp.instances.VI_1.preempt = true\n";
 
-    private static final Duration LIMIT = Duration.ofSeconds(60);
-
     private final List<AgentProcess> agents = new ArrayList<>();
+    private final List<String> init = new ArrayList<>(List.of("init", "--vip", VIP, "--yes"));
     private String token = "";
+
+    /** Prepares a cluster whose {@code init} gets these further options. */
+    public AgentCluster(String... initOptions) {
+        init.addAll(List.of(initOptions));
+    }
 
     /**
      * Sets a host up, starts its agent, and waits until all agents reach each other. Each host gets a lower priority than the one before.
@@ -25,11 +28,11 @@ public final class AgentCluster {
      */
     public AgentProcess add(Host host, String keys) {
         if (agents.isEmpty()) {
-            setUp(host, "init", "--vip", VIP, "--yes");
+            setUp(host, init.toArray(String[]::new));
         } else {
             Host first = agents.getFirst().host();
             if (token.isEmpty()) {
-                agents.getFirst().process().awaitLine("Peers: listening", LIMIT);
+                agents.getFirst().process().awaitLine("Peers: listening", Await.LIMIT);
                 token = first.exec(AgentProcess.executable().toString(), "token", "-c", file(first));
             }
             setUp(
@@ -44,7 +47,7 @@ public final class AgentCluster {
         agents.add(agent);
         agents.forEach(each -> Await.until(
                 each.host() + " to reach the other agents",
-                LIMIT,
+                Await.LIMIT,
                 () -> each.status().at("/peers/connected").asInt() >= agents.size() - 1));
         return agent;
     }
@@ -67,7 +70,7 @@ public final class AgentCluster {
         List<String> command = new ArrayList<>(List.of(AgentProcess.executable().toString()));
         command.addAll(List.of(words));
         command.addAll(List.of("--node", host.name(), "--output", file(host)));
-        host.exec(LIMIT, command.toArray(String[]::new));
+        host.exec(command.toArray(String[]::new));
     }
 
     private static String file(Host host) {

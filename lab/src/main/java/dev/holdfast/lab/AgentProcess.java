@@ -16,7 +16,6 @@ import java.util.regex.Pattern;
 public final class AgentProcess implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int HTTP_PORT = 9651;
-    private static final Duration START_LIMIT = Duration.ofSeconds(20);
     private static final Pattern SAMPLE = Pattern.compile("^([a-z_]+)(?:\\{(.*)\\})? (\\S+)$");
     private static final Pattern LABEL = Pattern.compile("([a-z_]+)=\"((?:[^\"\\\\]|\\\\.)*)\"");
 
@@ -127,7 +126,7 @@ public final class AgentProcess implements AutoCloseable {
 
     /** Waits until it serves its status. */
     public void awaitUp() {
-        Await.until("the agent of " + host + " to be up", START_LIMIT, () -> {
+        Await.until("the agent of " + host + " to be up", Await.LIMIT, () -> {
             if (!process.isAlive()) {
                 throw new LabException("the agent of " + host + " ended: " + process.log());
             }
@@ -165,7 +164,7 @@ public final class AgentProcess implements AutoCloseable {
     /** Asks it to leave (SIGTERM) and waits for the end. */
     public int terminate() {
         process.signal("TERM");
-        return process.awaitExit(Duration.ofSeconds(15));
+        return process.awaitExit(Await.LIMIT);
     }
 
     /** Replaces its configuration, has it reload (SIGHUP), and waits until it has taken or refused the new one. */
@@ -175,7 +174,7 @@ public final class AgentProcess implements AutoCloseable {
         process.signal("HUP");
         Await.until(
                 "the agent of " + host + " to reload",
-                START_LIMIT,
+                Await.LIMIT,
                 () -> process.linesFrom(printed).stream()
                         .map(LabProcess.Line::text)
                         .anyMatch(line -> line.contains("Configuration reloaded")
@@ -189,7 +188,7 @@ public final class AgentProcess implements AutoCloseable {
 
     /** The same for a command that may fail. */
     Command.Output tryCommand(String... arguments) {
-        return tryCommand(Command.USUAL_LIMIT, arguments);
+        return tryCommand(Await.LIMIT, arguments);
     }
 
     /** The same for one that may also take longer. */

@@ -9,6 +9,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Waiting for a condition with a deadline: nothing in the lab waits for a fixed time and hopes. */
 public final class Await {
+    /**
+     * The limit for an outcome whose time is not under test. It only ends a run that has failed, so it is ample for a
+     * busy machine. It is shorter than the default boot-grace and patience, which therefore can't pass unnoticed.
+     */
+    public static final Duration LIMIT = Duration.ofMinutes(3);
+
     private static final long FIRST_SECOND_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long QUICK_POLL_NANOS = Duration.ofMillis(10).toNanos();
     private static final long LONGEST_POLL_NANOS = Duration.ofMillis(750).toNanos();

@@ -12,8 +12,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs short commands to their end. */
 final class Command {
-    static final Duration USUAL_LIMIT = Duration.ofSeconds(30);
-
     private Command() {}
 
     /**
@@ -43,7 +41,7 @@ final class Command {
     }
 
     static Output run(String... command) {
-        return run(USUAL_LIMIT, List.of(command));
+        return run(Await.LIMIT, List.of(command));
     }
 
     static Output run(Duration limit, List<String> command) {

@@ -23,7 +23,6 @@ import java.util.stream.Stream;
  */
 public final class Dockerd implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final Duration READY_LIMIT = Duration.ofSeconds(60);
     private static final Pattern FORCE = Pattern.compile("ForceNewCluster\\\\*\":true");
     private static final Pattern REQUEST = Pattern.compile("msg=\"(Calling [A-Z]+ /|handling [A-Z]+ request)");
     private static final Pattern CHANGING_CALL = Pattern.compile(
@@ -87,6 +86,8 @@ public final class Dockerd implements AutoCloseable {
         // /run is the engine's own, or several would share plugin sockets; the shell is its namespace's first process
         // and reaps orphans. Debug logs name each call, which is how tests count them. As after a reboot, nothing
         // is left of the run before: the engine would wait in vain for a process id in containerd's old file.
+        // An engine gives up if containerd needs over 15 s to start. Like systemd, the shell then starts it again.
+        String name = "dockerd" + (runs.size() + 1);
         String script = """
                 %3$s && hostname %4$s && rm -rf %1$s/pid %1$s/exec || exit
                 while :; do
@@ -94,7 +95,9 @@ public final class Dockerd implements AutoCloseable {
                     --pidfile %1$s/pid --cgroup-parent /%2$s --exec-opt native.cgroupdriver=cgroupfs &
                   wait $!
                   status=$?
-                  rm %1$s/restart 2>/dev/null || exit $status
+                  rm %1$s/restart 2>/dev/null && continue
+                  [ $status = 1 ] && [ $((failures += 1)) -le 5 ] && sleep 2 &&
+                    tail -n 10 %6$s | grep -q 'timeout waiting for containerd' || exit $status
                 done
                 """.formatted(
                         folder,
@@ -102,9 +105,10 @@ public final class Dockerd implements AutoCloseable {
                         ROOT.map(this::mountsAround).orElse("mount -t tmpfs tmpfs /run"),
                         host.name(),
                         PROGRAM.map(path -> "PATH='%s':$PATH '%s'".formatted(path.getParent(), path))
-                                .orElse("dockerd"));
+                                .orElse("dockerd"),
+                        host.folder().resolve(name + ".log"));
         runs.add(host.start(
-                "dockerd" + (runs.size() + 1),
+                name,
                 "unshare",
                 "--mount",
                 "--uts",
@@ -138,7 +142,7 @@ public final class Dockerd implements AutoCloseable {
 
     /** Waits until the engine answers, which is when systemd starts the units that are ordered after it. */
     public void awaitAnswer() {
-        Await.until("the Docker engine of " + host, READY_LIMIT, () -> {
+        Await.until("the Docker engine of " + host, Await.LIMIT, () -> {
             if (!process().isAlive()) {
                 throw new LabException("the Docker engine of " + host + " ended: "
                         + process().lines().reversed().stream()
@@ -222,7 +226,7 @@ public final class Dockerd implements AutoCloseable {
     /** Shuts the engine down in order, as {@code systemctl stop docker} does. */
     public void stop() {
         signalEngine("TERM");
-        process().awaitExit(READY_LIMIT);
+        process().awaitExit(Await.LIMIT);
     }
 
     /** Kills the engine with its containers at once. */
@@ -285,7 +289,7 @@ public final class Dockerd implements AutoCloseable {
 
     /** Runs the docker command line against this engine and returns what it printed. */
     public String docker(String... arguments) {
-        return Command.run(Duration.ofSeconds(60), dockerCommand(arguments))
+        return Command.run(Await.LIMIT, dockerCommand(arguments))
                 .orThrow()
                 .out()
                 .strip();
@@ -293,7 +297,7 @@ public final class Dockerd implements AutoCloseable {
 
     /** Runs the docker command line against this engine and tells whether it succeeded. */
     public boolean dockerSucceeds(String... arguments) {
-        return Command.run(Duration.ofSeconds(60), dockerCommand(arguments)).ok();
+        return Command.run(Await.LIMIT, dockerCommand(arguments)).ok();
     }
 
     private List<String> dockerCommand(String... arguments) {

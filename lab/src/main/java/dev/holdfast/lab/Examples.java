@@ -2,7 +2,6 @@ package dev.holdfast.lab;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 
 /** Runs the files under {@code examples}. No registry can be asked, so the images are made of this machine's nginx and dnsmasq. */
@@ -13,7 +12,6 @@ public final class Examples {
     public static final String NGINX = "site_nginx";
 
     private static final String NGINX_IMAGE = "localhost:9/nginx";
-    private static final Duration LIMIT = Duration.ofMinutes(2);
 
     private Examples() {}
 
@@ -39,7 +37,7 @@ public final class Examples {
     public static String awaitHealthy(Dockerd engine) {
         return Await.value(
                 "a healthy container on " + engine.host(),
-                LIMIT,
+                Await.LIMIT,
                 () -> engine.get("/containers/json")
                         .valueStream()
                         .filter(container -> container.path("Status").asText().contains("(healthy)"))
@@ -74,7 +72,8 @@ public final class Examples {
     }
 
     static void shell(Dockerd engine, String script) {
-        engine.host().exec(LIMIT, "env", "DOCKER_HOST=" + engine.url(), "ADDRESS=" + ADDRESS, "sh", "-ec", script);
+        engine.host()
+                .exec(Await.LIMIT, "env", "DOCKER_HOST=" + engine.url(), "ADDRESS=" + ADDRESS, "sh", "-ec", script);
     }
 
     /** Tests run in the module's folder, the bench in the clone's. */

@@ -24,7 +24,6 @@ public final class Frr implements AutoCloseable {
     /** The user that the package makes, and its programs change to. */
     private static final String USER = "frr:frr";
 
-    private static final Duration SOON = Duration.ofSeconds(15);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Host host;
@@ -109,11 +108,11 @@ public final class Frr implements AutoCloseable {
 
         LabProcess zebra = launch(host, run, folder, "zebra");
         // A vrrpd that finds no zebra tries again after ten seconds only.
-        Await.until("zebra of " + host, SOON, () -> Files.exists(folder.resolve("zserv.api")));
+        Await.until("zebra of " + host, Await.LIMIT, () -> Files.exists(folder.resolve("zserv.api")));
         Frr frr = new Frr(host, router, folder, zebra, launch(host, run, folder, "vrrpd"));
         Await.until(
                 "FRR of " + host + " to be Backup or Master",
-                SOON,
+                Await.LIMIT,
                 () -> List.of("Backup", "Master").contains(frr.state()));
         return frr;
     }
@@ -204,13 +203,13 @@ public final class Frr implements AutoCloseable {
                 "vrrp " + router.id() + " shutdown");
         Await.until(
                 "the addresses of FRR of " + host + " to be out of use",
-                SOON,
+                Await.LIMIT,
                 () -> router.addresses().stream()
                         .noneMatch(address -> host.holds(address.substring(0, address.indexOf('/')))));
         vrrpd.signal("TERM");
-        vrrpd.awaitExit(SOON);
+        vrrpd.awaitExit(Await.LIMIT);
         zebra.signal("TERM");
-        zebra.awaitExit(SOON);
+        zebra.awaitExit(Await.LIMIT);
     }
 
     /** Kills it: its card stays as it was, and a Master's address answers on. */

@@ -144,10 +144,10 @@ public final class Host {
      * Runs a command on the host to its end.
      *
      * @return its standard output
-     * @throws LabException if it fails or takes more than 30 s
+     * @throws LabException if it fails or takes longer than {@link Await#LIMIT}
      */
     public String exec(String... command) {
-        return exec(Command.USUAL_LIMIT, command);
+        return exec(Await.LIMIT, command);
     }
 
     /** The same with another time limit. */
@@ -157,7 +157,7 @@ public final class Host {
 
     /** Runs a command on this host and gives all that came of it, failure included. */
     Command.Output run(String... command) {
-        return run(Command.USUAL_LIMIT, command);
+        return run(Await.LIMIT, command);
     }
 
     /** The same for what takes longer. */
@@ -167,8 +167,7 @@ public final class Host {
 
     /** Runs a command on the host to its end and tells whether it succeeded. */
     public boolean succeeds(String... command) {
-        return Command.run(Command.USUAL_LIMIT, inside(List.of(command)), folder)
-                .ok();
+        return Command.run(Await.LIMIT, inside(List.of(command)), folder).ok();
     }
 
     /**
@@ -240,7 +239,7 @@ public final class Host {
     private JsonNode json(String... ipArguments) {
         List<String> command = new ArrayList<>(List.of("ip", "-j", "-n", namespace));
         command.addAll(List.of(ipArguments));
-        String out = Command.run(Command.USUAL_LIMIT, command).orThrow().out();
+        String out = Command.run(Await.LIMIT, command).orThrow().out();
         try {
             return JSON.readTree(out.isBlank() ? "[]" : out);
         } catch (JsonProcessingException e) {

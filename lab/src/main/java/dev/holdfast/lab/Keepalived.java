@@ -1,7 +1,6 @@
 package dev.holdfast.lab;
 
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +25,7 @@ public final class Keepalived implements AutoCloseable {
      */
     public static Keepalived start(Host host, String config) {
         Keepalived keepalived = launch(host, config, "--log-detail");
-        keepalived.process.awaitLine("Entering BACKUP STATE", Duration.ofSeconds(10));
+        keepalived.process.awaitLine("Entering BACKUP STATE", Await.LIMIT);
         return keepalived;
     }
 
@@ -121,7 +120,7 @@ public final class Keepalived implements AutoCloseable {
     /** Ends it as an administrator would: it resigns and takes its addresses away. */
     public void stop() {
         process.signal("TERM");
-        process.awaitExit(Duration.ofSeconds(10));
+        process.awaitExit(Await.LIMIT);
     }
 
     @Override

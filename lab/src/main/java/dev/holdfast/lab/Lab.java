@@ -426,7 +426,7 @@ public final class Lab implements AutoCloseable {
             Command.run("ip", "netns", "del", namespace);
         }
         Cgroups.remove(FOLDER_PREFIX + id);
-        Command.run(Duration.ofSeconds(60), List.of("rm", "-rf", "--one-file-system", folder.toString()));
+        Command.run(Await.LIMIT, List.of("rm", "-rf", "--one-file-system", folder.toString()));
     }
 
     private static List<String> namespacesOf(String id) {
@@ -450,7 +450,7 @@ public final class Lab implements AutoCloseable {
             }
             List<String> kill = new ArrayList<>(List.of("kill", "-s", "KILL", "--"));
             pids.lines().map(String::strip).forEach(kill::add);
-            Command.run(Command.USUAL_LIMIT, kill);
+            Command.run(Await.LIMIT, kill);
         }
     }
 

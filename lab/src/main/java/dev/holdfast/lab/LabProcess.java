@@ -177,6 +177,6 @@ public final class LabProcess implements AutoCloseable {
         if (isAlive()) {
             kill();
         }
-        awaitExit(Duration.ofSeconds(10));
+        awaitExit(Await.LIMIT);
     }
 }

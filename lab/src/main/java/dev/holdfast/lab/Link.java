@@ -1,6 +1,5 @@
 package dev.holdfast.lab;
 
-import java.time.Duration;
 import java.time.Instant;
 
 /**
@@ -10,7 +9,6 @@ import java.time.Instant;
 public final class Link {
     private static final String DISABLED = "0";
     private static final String FORWARDING = "3";
-    private static final Duration CARRIER_AT_MOST = Duration.ofSeconds(10);
 
     private final String switchNamespace;
     private final String port;
@@ -60,7 +58,7 @@ public final class Link {
         Instant before = Instant.now();
         Command.run("ip", "-n", switchNamespace, "link", "set", port, "up").orThrow();
         // The kernel may tell the bridge of the carrier up to a second later.
-        Await.until("port " + port + " to forward", CARRIER_AT_MOST, this::isForwarding);
+        Await.until("port " + port + " to forward", Await.LIMIT, this::isForwarding);
         return before;
     }
 

@@ -41,7 +41,7 @@ public final class Preflight {
     }
 
     /** What is missing for real Docker engines on the hosts, one sentence each. */
-    public static List<String> missingForDocker() {
+    static List<String> missingForDocker() {
         List<String> missing = missingTools(DOCKER_TOOLS);
         Dockerd.PROGRAM
                 .filter(path -> !Files.isRegularFile(path) || !Files.isExecutable(path))

@@ -1,6 +1,5 @@
 package dev.holdfast.lab;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -38,7 +37,7 @@ public final class Sniffer implements AutoCloseable {
 
     Sniffer(LabProcess tcpdump) {
         this.tcpdump = tcpdump;
-        tcpdump.awaitLine("listening on", Duration.ofSeconds(10));
+        tcpdump.awaitLine("listening on", Await.LIMIT);
     }
 
     /**

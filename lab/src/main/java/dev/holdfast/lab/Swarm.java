@@ -4,12 +4,18 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 
 /** A real Swarm of lab engines. */
 public final class Swarm {
     /** Options of a service that has a task on each host, and answers at port 80 of the host that it is on. */
     public static final List<String> AT_PORT_80_OF_EACH_HOST =
             List.of("--mode", "global", "--publish", "mode=host,published=80,target=80");
+
+    private static final Pattern ELECTION =
+            Pattern.compile("deadline exceeded|does not have a leader|lost leader status|no elected cluster leader");
+    private static final Pattern EXISTS = Pattern.compile("AlreadyExists|already exists");
 
     private Swarm() {}
 
@@ -24,7 +30,7 @@ public final class Swarm {
         }
         Await.until(
                 "all managers to be reachable",
-                Duration.ofSeconds(30),
+                Await.LIMIT,
                 () -> nodes(first).stream().filter(Node::reachableManager).count() == managers.size());
     }
 
@@ -34,7 +40,7 @@ public final class Swarm {
      * @param role {@code manager} or {@code worker}
      */
     public static void join(Dockerd member, Dockerd joining, String role) {
-        String token = member.docker("swarm", "join-token", "-q", role);
+        String token = despiteElections(member, "swarm", "join-token", "-q", role);
         try {
             joining.docker(
                     "swarm",
@@ -136,7 +142,7 @@ public final class Swarm {
     public static void setAvailability(Dockerd manager, String node, String availability) {
         Await.until(
                 node + " to be set to " + availability,
-                Duration.ofMinutes(2),
+                Await.LIMIT,
                 () -> manager.dockerSucceeds("node", "update", "--availability=" + availability, node));
     }
 
@@ -165,7 +171,7 @@ public final class Swarm {
         command.addAll(options);
         command.addAll(List.of(Dockerd.IMAGE, "/bin/busybox"));
         command.addAll(List.of(busybox));
-        manager.docker(command.toArray(String[]::new));
+        despiteElections(manager, command.toArray(String[]::new));
     }
 
     /** Replaces each task of a service in a rolling update, and waits until that has ended. */
@@ -205,6 +211,26 @@ public final class Swarm {
 
     /** Makes an overlay network. */
     public static void createNetwork(Dockerd manager, String name) {
-        manager.docker("network", "create", "--driver", "overlay", name);
+        despiteElections(manager, "network", "create", "--driver", "overlay", name);
+    }
+
+    /** Runs a docker command, and repeats it if an election gets in its way. A busy machine can cause one at any time. */
+    private static String despiteElections(Dockerd manager, String... arguments) {
+        AtomicBoolean repeated = new AtomicBoolean();
+        return Await.value("a leader to answer " + manager.host(), Await.LIMIT, () -> {
+            try {
+                return manager.docker(arguments);
+            } catch (LabException e) {
+                String error = String.valueOf(e.getMessage());
+                if (repeated.getAndSet(true) && EXISTS.matcher(error).find()) {
+                    // The interrupted attempt took effect after all.
+                    return "";
+                }
+                if (ELECTION.matcher(error).find()) {
+                    return null;
+                }
+                throw e;
+            }
+        });
     }
 }

@@ -7,14 +7,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * A Swarm on lab hosts, one real engine each, with a service, a secret, a config and an overlay network in it, so that one
- * can see afterwards what is left. The managers are {@code m1}, {@code m2} and so on, the workers {@code w1} and so on; a
- * gateway is beside them. {@code m1} leads at first.
- */
+/** A Swarm on lab hosts, one real engine each, with a gateway beside them. The first manager creates it. */
 public final class SwarmCluster {
-    private static final Duration FORMED_LIMIT = Duration.ofSeconds(60);
-
     private final Lab lab;
     private final SwitchFilter network;
     private final Host gateway;
@@ -51,33 +45,45 @@ public final class SwarmCluster {
         }
     }
 
-    /** Makes hosts and engines, forms the Swarm and fills it; about 15 s for three managers on an idle machine. */
+    /**
+     * Forms a Swarm of the managers {@code m1}, {@code m2} and so on, and the workers {@code w1} and so on. It gets a service,
+     * a secret, a config and an overlay network, so that one can see afterwards what is left.
+     */
     public static SwarmCluster start(Lab lab, int managers, int workers) {
+        SwarmCluster cluster = empty(lab, numbered("m", managers), numbered("w", workers));
+        Dockerd first = cluster.managers.getFirst();
+        Swarm.createSecret(first, "password", "1234");
+        Swarm.createConfig(first, "settings", "colour = blue");
+        Swarm.createNetwork(first, "backend");
+        Swarm.createService(first, "web", 1);
+        return cluster;
+    }
+
+    private static List<String> numbered(String prefix, int count) {
+        return IntStream.rangeClosed(1, count).mapToObj(i -> prefix + i).toList();
+    }
+
+    /** Makes hosts of these names and their engines, and forms a Swarm; about 15 s for three managers on an idle machine. */
+    public static SwarmCluster empty(Lab lab, List<String> managers, List<String> workers) {
         Host gateway = lab.gateway();
-        List<Dockerd> all = Stream.concat(
-                        IntStream.rangeClosed(1, managers).mapToObj(i -> "m" + i),
-                        IntStream.rangeClosed(1, workers).mapToObj(i -> "w" + i))
+        List<Dockerd> all = Stream.concat(managers.stream(), workers.stream())
                 .map(lab::host)
                 // An engine gives its containerd 15 s to start: where all is slow, one at a time.
                 .map(host -> Await.PATIENCE > 1 ? Dockerd.start(host, lab) : Dockerd.launch(host, lab))
                 .toList();
         all.forEach(Dockerd::awaitReady);
-        SwarmCluster cluster =
-                new SwarmCluster(lab, gateway, all.subList(0, managers), all.subList(managers, all.size()));
+        SwarmCluster cluster = new SwarmCluster(
+                lab, gateway, all.subList(0, managers.size()), all.subList(managers.size(), all.size()));
         Swarm.ofManagers(cluster.managers);
         Dockerd first = cluster.managers.getFirst();
         cluster.workers.forEach(worker -> Swarm.join(first, worker, "worker"));
         Await.until(
                 "all nodes to be ready",
-                FORMED_LIMIT,
+                Await.LIMIT,
                 () -> Swarm.nodes(first).stream()
                                 .filter(node -> node.state().equals("ready"))
                                 .count()
                         == all.size());
-        Swarm.createSecret(first, "password", "1234");
-        Swarm.createConfig(first, "settings", "colour = blue");
-        Swarm.createNetwork(first, "backend");
-        Swarm.createService(first, "web", 1);
         return cluster;
     }
 

@@ -56,7 +56,7 @@ public final class VipWatch implements AutoCloseable {
         // /proc/net/netlink of the host lists every netlink socket with its owner's process id as port id.
         Await.until(
                 "the address monitor of " + host,
-                Duration.ofSeconds(15),
+                Await.LIMIT,
                 () -> host.exec("cat", "/proc/net/netlink")
                         .lines()
                         .anyMatch(line -> line.strip().split("\\s+", -1)[2].equals(Long.toString(monitor.pid()))));

@@ -39,7 +39,12 @@ public final class WebPages {
 
     /** What a host reads from another one; empty if nothing comes within some seconds. */
     public static String read(Host from, Host server, String path) {
-        InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral(server.address()), 80);
+        return read(from, server.address(), path);
+    }
+
+    /** The same from whichever host has the address. */
+    public static String read(Host from, String ip, String path) {
+        InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral(ip), 80);
         return from.call(() -> {
             try {
                 Http.Answer answer = Http.get(address, path, Duration.ofSeconds(5));

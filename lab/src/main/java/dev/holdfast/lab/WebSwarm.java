@@ -1,12 +1,10 @@
 package dev.holdfast.lab;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /** A web server on port 80 of every node, which can stop listening while its container runs on. */
 public final class WebSwarm {
-    private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final String SERVER =
             "hostname >/index.html; while :; do [ -e /off ] || { httpd -f -h / & echo $! >/pid; wait; }; sleep 1; done";
 
@@ -56,6 +54,7 @@ public final class WebSwarm {
 
     private void awaitPort(Dockerd engine, int port) {
         String url = "http://" + engine.host().address() + ":" + port + "/";
-        Await.until(url + " to answer", LIMIT, () -> client.succeeds("curl", "-s", "-m", "1", "--noproxy", "*", url));
+        Await.until(
+                url + " to answer", Await.LIMIT, () -> client.succeeds("curl", "-s", "-m", "1", "--noproxy", "*", url));
     }
 }

@@ -1,8 +1,10 @@
 package dev.holdfast.lab.demo;
 
+import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.LabException;
-import java.time.Duration;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -34,19 +36,14 @@ public final class Demo {
             System.err.print(USAGE);
             return 2;
         }
-        Style style = Style.ofStandardOutput();
         try (Lab lab = Lab.create(PURPOSE)) {
-            Timeline timeline = new Timeline(System.out, style);
-            Story story = new Story(lab, timeline, style);
-            boolean good = story.tell();
-            timeline.end();
-            story.summary();
+            Story story = tell(lab);
             if (arguments.contains("--keep")) {
                 story.howToLookAround();
                 // Until Ctrl-C or --clean: the lab's shutdown hook removes everything.
                 new CountDownLatch(1).await();
             }
-            return good ? 0 : 1;
+            return 0;
         } catch (LabException e) {
             System.err.println("demo: " + e.getMessage());
             return 1;
@@ -56,13 +53,32 @@ public final class Demo {
         }
     }
 
+    private static Story tell(Lab lab) {
+        try {
+            Story story = new Story(lab, Timeline.onStandardOutput());
+            story.tell();
+            return story;
+        } catch (LabException e) {
+            throw new LabException(e.getMessage() + "\n" + saveLogs(lab), e);
+        }
+    }
+
+    private static String saveLogs(Lab lab) {
+        try {
+            return "The hosts' logs are in "
+                    + Files.writeString(Files.createTempFile("holdfast-demo-", ".txt"), lab.dump());
+        } catch (IOException e) {
+            return "The hosts' logs could not be saved: " + e.getMessage();
+        }
+    }
+
     private static int clean() {
         List<ProcessHandle> demos = Lab.owners(PURPOSE);
         boolean allGone = true;
         for (ProcessHandle demo : demos) {
             demo.destroy();
             try {
-                demo.onExit().get(Duration.ofSeconds(60).toSeconds(), TimeUnit.SECONDS);
+                demo.onExit().get(Await.LIMIT.toSeconds(), TimeUnit.SECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return 1;

@@ -1,99 +1,65 @@
 package dev.holdfast.lab.demo;
 
+import dev.holdfast.lab.AlertReceiver.Message;
+import java.io.Console;
 import java.io.PrintStream;
 import java.time.Duration;
-import java.util.Locale;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
 
-/** Tells a story line by line with the time it happened at, and keeps a live line below it where there is a terminal. */
+/** Prints the story, each event with the time since the start. Messages may arrive from other threads. */
 final class Timeline {
-    private static final long REDRAW_NANOS = Duration.ofMillis(100).toNanos();
-    private static final String CLEAR_LINE = "\r\033[2K";
+    private static final String MARGIN = " ".repeat(7);
 
     private final PrintStream out;
-    private final Style style;
-    private final long start = System.nanoTime();
-    private Supplier<String> liveLine = () -> "";
-    private boolean ended;
+    private final boolean terminal;
+    private final InstantSource clock;
+    private final Instant start;
 
-    Timeline(PrintStream out, Style style) {
+    Timeline(PrintStream out, boolean terminal, InstantSource clock) {
         this.out = out;
-        this.style = style;
-        if (style.live()) {
-            Thread.ofPlatform().daemon().name("demo-live-line").start(this::redraw);
-        }
+        this.terminal = terminal;
+        this.clock = clock;
+        this.start = clock.instant();
     }
 
-    private void redraw() {
-        while (drawLive()) {
-            LockSupport.parkNanos(REDRAW_NANOS);
-        }
+    static Timeline onStandardOutput() {
+        boolean terminal = Optional.ofNullable(System.console())
+                        .filter(Console::isTerminal)
+                        .isPresent()
+                && !"dumb".equals(System.getenv("TERM"));
+        return new Timeline(System.out, terminal, InstantSource.system());
     }
 
-    private boolean drawLive() {
-        Supplier<String> line;
-        synchronized (this) {
-            line = liveLine;
-        }
-        // Computed outside the lock: the story must not wait for it.
-        String text = line.get();
-        synchronized (this) {
-            if (!ended) {
-                out.print(CLEAR_LINE + text);
-                out.flush();
-            }
-            return !ended;
-        }
-    }
-
-    /** What the live line shows from now on. */
-    synchronized void live(Supplier<String> line) {
-        liveLine = line;
-    }
-
-    /** A heading. */
     void chapter(String title) {
-        print("");
-        print(style.bold(title));
+        print("\n" + bold(title));
     }
 
-    /** Something that happened now. */
     void event(String text) {
-        double seconds = (System.nanoTime() - start) / 1e9;
-        print(style.faint(String.format(Locale.ROOT, "%7.1f s  ", seconds)) + text);
+        Duration time = Duration.between(start, clock.instant());
+        print("%2d:%02d  %s".formatted(time.toMinutes(), time.toSecondsPart(), text));
     }
 
-    /** Something that is good to know with the event above. */
-    void note(String text) {
-        print("           " + style.faint(text));
+    /** Prints a command with its output. */
+    void command(String host, String command, String output) {
+        quote(host + "$ " + command, output);
     }
 
-    /** A plain line. */
+    void message(Message message) {
+        quote((message.urgent() ? "Urgent message: " : "Message: ") + message.title(), message.text());
+    }
+
+    private synchronized void quote(String heading, String text) {
+        event(bold(heading));
+        text.lines().forEach(line -> print((MARGIN + "| " + line).stripTrailing()));
+    }
+
     synchronized void print(String text) {
-        out.println((style.live() && !ended ? CLEAR_LINE : "") + text);
-        out.flush();
+        out.println(text);
     }
 
-    /** Lets the live line run for a while before the story goes on. */
-    void letWatch(Duration time) {
-        long end = System.nanoTime() + time.toNanos();
-        for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
-            LockSupport.parkNanos(left);
-        }
-    }
-
-    /** Seconds since the beginning. */
-    long seconds() {
-        return Duration.ofNanos(System.nanoTime() - start).toSeconds();
-    }
-
-    /** Ends the live line; what is printed after this is plain. */
-    synchronized void end() {
-        if (!ended && style.live()) {
-            out.print(CLEAR_LINE);
-            out.flush();
-        }
-        ended = true;
+    private String bold(String text) {
+        return terminal ? "\033[1m" + text + "\033[0m" : text;
     }
 }

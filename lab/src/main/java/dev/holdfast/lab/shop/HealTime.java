@@ -61,7 +61,8 @@ public final class HealTime {
         Dockerd survivor = cluster.managers().getFirst();
         survivor.docker("service", "rm", "web");
         survivor.docker("swarm", "update", "--snapshot-interval=" + interval);
-        Machines machines = new Machines(cluster, FailoverTool.HOLDFAST, "");
+        Machines machines = new Machines(cluster, FailoverTool.HOLDFAST);
+        lab.awaitSoleHolder(survivor.host(), AgentCluster.VIP, Await.LIMIT);
         long atStart = writtenBytes(survivor);
         deploy(survivor);
         long deployed = writtenBytes(survivor);

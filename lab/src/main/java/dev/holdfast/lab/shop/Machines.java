@@ -2,45 +2,52 @@ package dev.holdfast.lab.shop;
 
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AgentProcess;
+import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Examples;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Keepalived;
 import dev.holdfast.lab.LabProcess;
 import dev.holdfast.lab.SwarmCluster;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
 /** The hosts of a Swarm as machines: each runs an engine and a {@link FailoverTool}, and has a power switch. */
-final class Machines {
-    private static final Duration LIMIT = Duration.ofSeconds(90);
-
+public final class Machines {
     private final SwarmCluster cluster;
     private final FailoverTool tool;
     private final Map<Dockerd, AgentProcess> agents = new HashMap<>();
     private final Map<Dockerd, LabProcess> tools = new HashMap<>();
 
-    /** Starts the tools. The keys are appended to what {@code init} and {@code join} write. */
-    Machines(SwarmCluster cluster, FailoverTool tool, String keys) {
+    /** Starts the tools, and waits until one host has the address. The options are those of {@code holdfast init}. */
+    public Machines(SwarmCluster cluster, FailoverTool tool, String... initOptions) {
         this.cluster = cluster;
         this.tool = tool;
-        AgentCluster joined = new AgentCluster();
+        AgentCluster joined = new AgentCluster(initOptions);
         for (Dockerd engine : cluster.engines()) {
             if (tool == FailoverTool.HOLDFAST) {
                 // All times and policies are the defaults.
-                agents.put(engine, joined.add(engine, keys));
+                agents.put(engine, joined.add(engine, ""));
                 tools.put(engine, agent(engine).process());
             } else {
                 startTool(engine);
             }
         }
-        cluster.lab().awaitSoleHolder(cluster.managers().getFirst().host(), AgentCluster.VIP, LIMIT);
+        awaitHolder();
     }
 
-    AgentProcess agent(Dockerd engine) {
+    /** Waits until exactly one host has the virtual address, and returns it. */
+    public Host awaitHolder() {
+        return Await.value("exactly one host to have " + AgentCluster.VIP, Await.LIMIT, () -> {
+            List<Host> holders = cluster.lab().holders(AgentCluster.VIP);
+            return holders.size() == 1 ? holders.getFirst() : null;
+        });
+    }
+
+    /** Returns the agent on the host of this engine. */
+    public AgentProcess agent(Dockerd engine) {
         return Objects.requireNonNull(agents.get(engine));
     }
 
@@ -72,25 +79,25 @@ final class Machines {
         }
     }
 
-    /** What {@code holdfast status} prints there, whatever its exit code. */
-    static String status(Host host) {
+    /** What a {@code holdfast} command prints there, whatever its exit code. */
+    public static String holdfast(Host host, String arguments) {
         return host.exec(
-                LIMIT,
                 "sh",
                 "-c",
-                "\"$0\" status --run-dir run 2>&1; true",
+                "\"$0\" " + arguments + " --run-dir run 2>&1; true",
                 AgentProcess.executable().toString());
     }
 
     /** In the order of systemd. */
     void shutDown(Dockerd engine) {
         toolOf(engine).signal("TERM");
-        toolOf(engine).awaitExit(LIMIT);
+        toolOf(engine).awaitExit(Await.LIMIT);
         engine.stop();
         powerOff(List.of(engine));
     }
 
-    void powerOff(List<Dockerd> engines) {
+    /** Cuts the power of these hosts at once. */
+    public void powerOff(List<Dockerd> engines) {
         // The cables first: a host without power closes no connection.
         engines.forEach(engine -> engine.host().link().cut());
         for (Dockerd engine : engines) {
@@ -104,7 +111,8 @@ final class Machines {
         }
     }
 
-    void powerOn(List<Dockerd> engines) {
+    /** Boots these hosts, and waits until their engines and tools run. */
+    public void powerOn(List<Dockerd> engines) {
         engines.forEach(engine -> engine.host().link().restore());
         engines.forEach(engine -> engine.relaunch(cluster.lab()));
         for (Dockerd engine : engines) {

@@ -1,5 +1,6 @@
 package dev.holdfast.lab.shop;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Host;
@@ -28,9 +29,9 @@ public final class Shop {
     /** The overlay network, which the caller makes. */
     public static final String NETWORK = "backend";
 
-    static final String CATALOG = "catalog";
+    /** The service without data. Its page, at this path of {@code web}, is the name of its host. */
+    public static final String CATALOG = "catalog";
 
-    private static final Duration LIMIT = Duration.ofSeconds(90);
     private static final Path PACKAGES =
             Path.of(System.getProperty("holdfast.shop", "target/shop")).toAbsolutePath();
 
@@ -110,12 +111,16 @@ public final class Shop {
         createOn(layout.redis(), engines, "redis", MARK_VOLUME + REDIS, "--mount=src=redis,dst=/data");
         createOn(layout.catalog(), engines, CATALOG, NGINX.formatted(PAGE));
         create(manager, "web", NGINX.formatted(WEB), "--mode=global", published(80), published(6379), published(5432));
+        awaitCatalog(engines, Await.LIMIT);
+    }
+
+    /** Waits until each host serves the catalog. */
+    public static void awaitCatalog(List<Dockerd> engines, Duration limit) {
         for (Host host : SwarmCluster.hosts(engines)) {
-            Await.untilEqual(
+            Await.until(
                     "the catalog at " + host,
-                    LIMIT,
-                    () -> WebPages.read(host, host, "/" + CATALOG),
-                    layout.catalog().host().name());
+                    limit,
+                    () -> !WebPages.read(host, host, "/" + CATALOG).isEmpty());
         }
     }
 
@@ -132,11 +137,17 @@ public final class Shop {
                 .toList();
         others.forEach(node -> Swarm.setAvailability(manager, node, "pause"));
         create(manager, name, script, options);
+        JsonNode service = Await.value(
+                "the service " + name,
+                Await.LIMIT,
+                () -> manager.get("/services/" + name).get("ID"));
         Await.until(
                 name + " to get a node",
-                LIMIT,
-                () -> !manager.docker("service", "ps", "--format={{.Node}}", name)
-                        .isEmpty());
+                Await.LIMIT,
+                () -> manager.get("/tasks")
+                        .valueStream()
+                        .anyMatch(task ->
+                                task.has("NodeID") && task.path("ServiceID").equals(service)));
         others.forEach(node -> Swarm.setAvailability(manager, node, "active"));
     }
 

@@ -93,7 +93,8 @@ public final class ShopTrial {
             survivor.docker(update(
                     "redis", "--constraint-add=node.hostname==" + layout.redis().host()));
         }
-        machines = new Machines(cluster, setup.tool(), "");
+        machines = new Machines(cluster, setup.tool());
+        lab.awaitSoleHolder(cluster.managers().getFirst().host(), AgentCluster.VIP, Await.LIMIT);
         catalog = new PageReader(near, AgentCluster.VIP, "/" + Shop.CATALOG, Duration.ofMillis(500));
         lab.closeWithLab(catalog);
         Stream.of(Store.values()).forEach(store -> orders.put(store, new Orders(store, List.of(near, far))));
@@ -252,7 +253,7 @@ public final class ShopTrial {
             Await.until(
                     "the status of %s to name what Docker dropped: %s".formatted(host, dropped),
                     SOON,
-                    () -> dropped.stream().allMatch(Machines.status(host)::contains));
+                    () -> dropped.stream().allMatch(Machines.holdfast(host, "status")::contains));
         }
     }
 
@@ -342,7 +343,7 @@ public final class ShopTrial {
 
     private void noteState() {
         if (setup.tool() == FailoverTool.HOLDFAST) {
-            note("status of " + survivor.host() + ":\n" + Machines.status(survivor.host()));
+            note("status of " + survivor.host() + ":\n" + Machines.holdfast(survivor.host(), "status"));
         }
         note("tasks:\n"
                 + near.exec(

@@ -134,8 +134,11 @@ class WeekSoakTest {
         cluster = SwarmCluster.start(lab, 3, 0);
         first = cluster.managers().getFirst();
         first.docker("service", "rm", "web");
-        AlertReceiver.start(cluster.gateway(), lab, messages::add);
-        machines = new Machines(cluster, FailoverTool.HOLDFAST, AlertReceiver.KEYS);
+        AlertReceiver.start(cluster.gateway(), lab, message -> {
+            System.out.println(Instant.now() + " " + message);
+            messages.add(message);
+        });
+        machines = new Machines(cluster, FailoverTool.HOLDFAST, "--alerts", AlertReceiver.URL);
         holdfast("address", "allow", Examples.ADDRESS);
         String mounts = Shop.programMounts().entrySet().stream()
                 .map(mount -> "\"%s:%s:ro\"".formatted(mount.getValue(), mount.getKey()))

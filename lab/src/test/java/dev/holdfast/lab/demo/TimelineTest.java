@@ -1,0 +1,49 @@
+package dev.holdfast.lab.demo;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.lab.AlertReceiver.Message;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+class TimelineTest {
+    private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    private Instant now = Instant.EPOCH;
+
+    private Timeline timeline(boolean terminal) {
+        return new Timeline(new PrintStream(printed, true, UTF_8), terminal, () -> now);
+    }
+
+    @Test
+    void printsPlainTextToFile() {
+        Timeline timeline = timeline(/* terminal= */ false);
+
+        timeline.chapter("2. A cable is pulled");
+        now = now.plusSeconds(65);
+        timeline.event("cube02 answers.");
+        timeline.message(new Message("cube01 is down", /* urgent= */ true, "Switch it on."));
+        timeline.command("cube02", "holdfast status", "cube01 is down.\n\nADDRESS\n");
+
+        assertThat(printed.toString(UTF_8)).isEqualTo("""
+
+            2. A cable is pulled
+             1:05  cube02 answers.
+             1:05  Urgent message: cube01 is down
+                   | Switch it on.
+             1:05  cube02$ holdfast status
+                   | cube01 is down.
+                   |
+                   | ADDRESS
+            """);
+    }
+
+    @Test
+    void printsHeadingsInBoldOnTerminal() {
+        timeline(/* terminal= */ true).message(new Message("All is well again", /* urgent= */ false, ""));
+
+        assertThat(printed.toString(UTF_8)).isEqualTo(" 0:00  \033[1mMessage: All is well again\033[0m\n");
+    }
+}
