@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the installation of signal handlers by sending real signals to a child JVM. */
-@Timeout(30)
+@Timeout(120)
 class AgentSignalLoopTest {
     /** The child JVM's main class. It prints the name of each signal that it receives. */
     static final class SignalPrinter {

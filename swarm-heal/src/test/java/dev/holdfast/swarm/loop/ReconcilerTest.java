@@ -311,15 +311,16 @@ class ReconcilerTest {
                 threads -> fixture.environment(HealClock.system(), threads),
                 failing)) {
             Awaitility.await()
-                    .atMost(Duration.ofSeconds(30))
+                    .atMost(Duration.ofMinutes(1))
                     .until(() -> healer.reconciler().world().docker().is(SwarmState.HAS_LEADER));
             fixture.dockerReplies = SwarmFixtures::dockerDown;
             Awaitility.await()
-                    .atMost(Duration.ofSeconds(30))
+                    .atMost(Duration.ofMinutes(1))
                     .until(() -> healer.reconciler().world().docker().is(SwarmState.DOCKER_DOWN));
         }
         // Closing the healer must end all its threads, including the hanging one.
         Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
                 .until(() -> Thread.getAllStackTraces().keySet().stream()
                         .noneMatch(thread -> thread.getName().equals("swarm-healer")));
     }

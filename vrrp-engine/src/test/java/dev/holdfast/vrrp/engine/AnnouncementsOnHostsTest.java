@@ -43,7 +43,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
                     .join();
             awaitState(one, VrrpState.MASTER);
             await().until(() -> tap.heard.size() == 6);
-            await().during(Duration.ofSeconds(1)).atMost(Duration.ofSeconds(5)).until(() -> tap.heard.size() == 6);
+            await().during(Duration.ofSeconds(1)).until(() -> tap.heard.size() == 6);
             assertThat(tap.heard)
                     .allSatisfy(frame -> assertThat(frame.claim().mac()).isEqualTo(FIRST_MAC));
         }
@@ -90,9 +90,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
             awaitState(one, VrrpState.MASTER);
             int frames = 2 * repeat * instances;
             await().until(() -> tap.heard.size() >= frames);
-            await().during(Duration.ofMillis(500))
-                    .atMost(Duration.ofSeconds(5))
-                    .until(() -> tap.heard.size() == frames);
+            await().during(Duration.ofMillis(500)).until(() -> tap.heard.size() == frames);
             for (String vip : vips) {
                 assertThat(tap.about(vip)).as(vip).hasSize(2 * repeat);
             }

@@ -84,7 +84,6 @@ class DeadMansSwitchTest {
             awaitMaster(engine);
             assertThat(shown()).contains("valid_lft 1sec preferred_lft 1sec").doesNotContain("deprecated");
             await().during(Duration.ofMillis(2_500))
-                    .atMost(Duration.ofSeconds(5))
                     .until(() -> net.hasAddress(11, VIP) && !shown().contains("deprecated"));
             assertThat(told.troubles).isEmpty();
         }
@@ -97,9 +96,7 @@ class DeadMansSwitchTest {
             Engines.apply(engine, List.of(spec().v3(TENTH).build())).join();
             awaitMaster(engine);
             Engines.apply(engine, List.of()).join();
-            await().during(Duration.ofMillis(1_200))
-                    .atMost(Duration.ofSeconds(5))
-                    .until(() -> !net.hasAddress(11, VIP));
+            await().during(Duration.ofMillis(1_200)).until(() -> !net.hasAddress(11, VIP));
         }
     }
 

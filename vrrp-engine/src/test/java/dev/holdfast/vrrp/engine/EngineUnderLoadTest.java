@@ -106,7 +106,7 @@ class EngineUnderLoadTest {
         await().until(() -> one.status().join().stream().allMatch(s -> s.state() == VrrpState.MASTER));
         Engines.apply(two, many(100)).join();
         // Until the compiler has seen the code often enough it boxes here and there; then there must be a calm second.
-        await().atMost(Duration.ofSeconds(60)).until(() -> {
+        await().until(() -> {
             long sent = sent(one);
             long sender = allocatedBy(11);
             long receiver = allocatedBy(12);

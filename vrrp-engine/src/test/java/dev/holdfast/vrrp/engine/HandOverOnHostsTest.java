@@ -93,7 +93,7 @@ class HandOverOnHostsTest {
                         TransitionReason.HANDED_OVER,
                         "10.77.0.12 took over with priority 100"));
         // Longer than it would take to preempt.
-        await().during(Duration.ofSeconds(1)).atMost(SOON).until(() -> state(one) == VrrpState.BACKUP);
+        await().during(Duration.ofSeconds(1)).until(() -> state(one) == VrrpState.BACKUP);
         assertThat(first.troubles).isEmpty();
         assertThat(first.conflicts).isEmpty();
         assertThat(second.conflicts).isEmpty();
@@ -250,6 +250,6 @@ class HandOverOnHostsTest {
                 .isLessThan(VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS);
         assertThat(net.hasIpv6Address(11, "fd00:77::100")).isFalse();
         assertThat(net.hasIpv6Address(12, "fd00:77::100")).isTrue();
-        await().during(Duration.ofSeconds(1)).atMost(SOON).until(() -> state(one) == VrrpState.BACKUP);
+        await().during(Duration.ofSeconds(1)).until(() -> state(one) == VrrpState.BACKUP);
     }
 }

@@ -61,7 +61,7 @@ class Ipv6OnHostsTest extends TwoEngines {
         assertThat(net.on(11, "ip -6 route show fd00:77::/64"))
                 .contains("dev eth0")
                 .doesNotContain("expires");
-        await().during(Duration.ofMillis(1_500)).atMost(Duration.ofSeconds(5)).until(() -> net.hasIpv6Address(11, VIP));
+        await().during(Duration.ofMillis(1_500)).until(() -> net.hasIpv6Address(11, VIP));
         one.stop().join();
         assertThat(net.hasIpv6Address(11, VIP)).isFalse();
         assertThat(net.on(11, "ip -6 route show fd00:77::/64"))

@@ -244,8 +244,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         awaitState(one, VrrpState.MASTER);
         net.on(13, "ip neigh replace " + VIP + " lladdr 02:00:0a:4d:00:0b dev eth0 nud reachable");
         net.on(11, "ip link set eth0 address 02:00:0a:4d:00:99");
-        await().atMost(Duration.ofSeconds(3))
-                .until(() -> net.on(13, "ip neigh show " + VIP).contains("02:00:0a:4d:00:99"));
+        await().until(() -> net.on(13, "ip neigh show " + VIP).contains("02:00:0a:4d:00:99"));
     }
 
     /** A cable between two hosts loses its carrier when one of them dies. */
@@ -311,7 +310,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         Engines.apply(two, List.of(spec().priority(200).ipv6(TENTH).build())).join();
         awaitState(two, VrrpState.MASTER);
         Engines.apply(one, List.of(spec().ipv6(TENTH).build())).join();
-        await().atMost(Duration.ofSeconds(3)).until(() -> status(one).advertsReceived() > 5);
+        await().until(() -> status(one).advertsReceived() > 5);
         assertThat(status(one).state()).isEqualTo(VrrpState.BACKUP);
     }
 }

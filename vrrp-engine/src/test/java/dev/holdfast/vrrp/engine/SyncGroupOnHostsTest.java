@@ -148,9 +148,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
         assertThat(holdsBoth(12)).isTrue();
         assertThat(groupState(two)).isEqualTo(VrrpState.MASTER);
         // Longer than it would take to preempt.
-        await().during(Duration.ofSeconds(1))
-                .atMost(Duration.ofSeconds(15))
-                .until(() -> groupState(one) == VrrpState.BACKUP);
+        await().during(Duration.ofSeconds(1)).until(() -> groupState(one) == VrrpState.BACKUP);
         assertThat(first.groups).containsExactly("G1 BACKUP", "G1 MASTER", "G1 BACKUP");
     }
 

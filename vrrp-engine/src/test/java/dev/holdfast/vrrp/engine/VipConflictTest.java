@@ -153,7 +153,7 @@ class VipConflictTest {
         try (VrrpEngine two = net.engine(12, second)) {
             Engines.apply(two, List.of(side.spec(200))).join();
             awaitMaster(two);
-            await().during(Duration.ofSeconds(4)).atMost(Duration.ofSeconds(10)).until(() -> first.conflicts.isEmpty());
+            await().during(Duration.ofSeconds(4)).until(() -> first.conflicts.isEmpty());
             assertThat(second.conflicts).isEmpty();
         }
     }

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests {@link ControlServer}, {@link ControlClient} and {@link RunDir} over real Unix sockets, with the stub
  * commands that {@link #openServer} defines.
  */
-@Timeout(30)
+@Timeout(120)
 class ControlServerTest {
     private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
 

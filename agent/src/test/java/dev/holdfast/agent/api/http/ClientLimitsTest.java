@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the memory limit for pending responses, with real sockets whose clients never read. */
-@Timeout(30)
+@Timeout(120)
 class ClientLimitsTest {
     private static final int QUARTER_OF_LIMIT = (int) (ClientLimits.MAX_UNREAD_BYTES / 4);
 

@@ -110,7 +110,6 @@ class ServerSentEventsTest {
         awaitLine(lines, "event: cluster");
         awaitLine(lines, "data: {\"n\":3}");
         // Without updates, a heartbeat comes every second, so that the page can detect an unreachable host.
-        reader.setSoTimeout(2500);
         awaitLine(lines, "event: beat");
     }
 

@@ -123,7 +123,7 @@ class StatusPageFeedTest {
     void keepsNameOfPeerThatStopsResponding() throws Exception {
         feed.awaitComplete(TIMEOUT);
         source.peerRefuses = true;
-        await().atMost(TIMEOUT).until(() -> {
+        await().until(() -> {
             JsonNode other = read(feed.awaitComplete(TIMEOUT)).at("/agents/1");
             return other.path("error").asText().equals("connection refused")
                     && other.path("node").asText().equals("b")

@@ -162,15 +162,13 @@ class PeerMessengerTest {
 
     /** Waits until these agents have reported to the messenger, are connected, and are counted as members. */
     private static void awaitReportsFrom(PeerMessenger messenger, String... names) {
-        await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(messenger.hosts().all().stream()
-                                .map(host -> host.report().agent()))
-                        .containsExactly(names));
+        await().untilAsserted(() -> assertThat(messenger.hosts().all().stream()
+                        .map(host -> host.report().agent()))
+                .containsExactly(names));
         int membersIncludingSelf = names.length + 1;
         // A report can arrive on an incoming connection before the outgoing connection is established.
-        await().atMost(TIMEOUT)
-                .until(() -> messenger.status().configured() >= membersIncludingSelf
-                        && messenger.status().connected() >= names.length);
+        await().until(() -> messenger.status().configured() >= membersIncludingSelf
+                && messenger.status().connected() >= names.length);
     }
 
     @Test
@@ -199,9 +197,7 @@ class PeerMessengerTest {
 
         assertThat(aAsSeenByB.get().report()).isEqualTo(report("a"));
         long firstNanos = aAsSeenByB.get().reportedAt().nanos();
-        await("a newer report")
-                .atMost(TIMEOUT)
-                .until(() -> aAsSeenByB.get().reportedAt().nanos() - firstNanos > 0);
+        await("a newer report").until(() -> aAsSeenByB.get().reportedAt().nanos() - firstNanos > 0);
     }
 
     @Test
@@ -212,9 +208,9 @@ class PeerMessengerTest {
         assertThat(agentsThatShutDown()).isEmpty();
 
         agent("b").close();
-        await().atMost(TIMEOUT).until(() -> agentsThatShutDown().equals(List.of("b")));
+        await().until(() -> agentsThatShutDown().equals(List.of("b")));
         startAgent("b");
-        await().atMost(TIMEOUT).until(() -> agentsThatShutDown().isEmpty());
+        await().until(() -> agentsThatShutDown().isEmpty());
     }
 
     @Test
@@ -249,9 +245,8 @@ class PeerMessengerTest {
         awaitReportsFrom(agent("a"), "b", "c");
         // With a different secret, "c" is refused but remains a member.
         applySecrets("c", OTHER_SECRET);
-        await().atMost(TIMEOUT)
-                .until(() -> agent("a").status().refused().get(PeerRefusal.WRONG_TOKEN.label()) > 0
-                        && agent("a").status().connected() == 1);
+        await().until(() -> agent("a").status().refused().get(PeerRefusal.WRONG_TOKEN.label()) > 0
+                && agent("a").status().connected() == 1);
         // The status must not reveal the text of either secret.
         assertThat(agent("a").status().toString()).doesNotContain("secret that", "another secret,");
         assertThat(agent("a").clusterSize()).isEqualTo(3);
@@ -260,27 +255,25 @@ class PeerMessengerTest {
         applySecrets("c", OTHER_SECRET, SECRET);
         applySecrets("a", SECRET, OTHER_SECRET);
         applySecrets("b", SECRET, OTHER_SECRET);
-        await().atMost(TIMEOUT).until(() -> agent("a").status().connected() == 2);
+        await().until(() -> agent("a").status().connected() == 2);
 
         // Without a secret, "c" closes its channel.
         applySecrets("c");
-        await().atMost(TIMEOUT).until(() -> agent("a").status().connected() == 1);
+        await().until(() -> agent("a").status().connected() == 1);
         assertThat(agent("c").status()).isEqualTo(PeersStatus.OFF);
         assertThat(agent("c").clusterSize()).isZero();
-        await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(agent("c").ask("a", new PeerRequest.Reach(MANAGER), TIMEOUT))
-                        .isEqualTo(new PeerReply.NoAnswer("the channel between the agents is not open")));
+        await().untilAsserted(() -> assertThat(agent("c").ask("a", new PeerRequest.Reach(MANAGER), TIMEOUT))
+                .isEqualTo(new PeerReply.NoAnswer("the channel between the agents is not open")));
     }
 
     @Test
     void showsStoppedAgentAsDisconnectedMember() {
         awaitReportsFrom(agent("a"), "b", "c");
         agent("c").close();
-        await().atMost(TIMEOUT)
-                .until(() -> agent("a").status().agents().stream()
-                        .anyMatch(peer -> peer.name().equals(Optional.of("c"))
-                                && !peer.connected()
-                                && peer.connectionError().isPresent()));
+        await().until(() -> agent("a").status().agents().stream()
+                .anyMatch(peer -> peer.name().equals(Optional.of("c"))
+                        && !peer.connected()
+                        && peer.connectionError().isPresent()));
         assertThat(agent("a").status().agents())
                 .filteredOn(peer -> peer.name().equals(Optional.of("b")))
                 .singleElement()

@@ -20,7 +20,6 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -278,8 +277,7 @@ class SwarmProbeTest {
         try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
             host.publishUntil(priority(100), SwarmState.HAS_LEADER, localLeader());
             host.polls.update(dockerDown(ConnectionFault.NOT_RUNNING), /* everInSwarm= */ true);
-            await().atMost(Duration.ofSeconds(30))
-                    .until(() -> host.trackers.effectivePriority("VI_1", 100).equals(fault()));
+            await().until(() -> host.trackers.effectivePriority("VI_1", 100).equals(fault()));
         }
     }
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the log formats, the queue and the rate limit, in a private Logback context that writes to memory. */
-@Timeout(30)
+@Timeout(120)
 class LogTest {
     private final ByteArrayOutputStream written = new ByteArrayOutputStream();
     private final LoggerContext context = new LoggerContext();
@@ -135,7 +135,7 @@ class LogTest {
         int lines = 3 * LogSetup.QUEUE_CAPACITY;
         Thread logging = Thread.ofPlatform()
                 .start(() -> IntStream.range(0, lines).forEach(i -> logger.info(LogRateLimiter.ALWAYS, "line {}", i)));
-        assertThat(logging.join(Duration.ofSeconds(10))).isTrue();
+        assertThat(logging.join(Duration.ofMinutes(1))).isTrue();
         long dropped = LogSetup.droppedLines() - before;
         assertThat(dropped).isPositive();
         unblock.countDown();

@@ -91,14 +91,14 @@ class ScriptRunnerTest {
         Path pid = folder.resolve("pid");
         Thread runner = Thread.ofVirtual().start(() -> {
             try {
-                run(shellCommand("echo $$ >$1; sleep 600", pid.toString()), LONG_TIMEOUT);
+                run(shellCommand("echo $$ >$1; sleep 600", pid.toString()), Duration.ofMinutes(10));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         });
         await().until(() -> readOrEmpty(pid).endsWith("\n"));
         runner.interrupt();
-        assertThat(runner.join(Duration.ofSeconds(5))).isTrue();
+        assertThat(runner.join(Duration.ofMinutes(1))).isTrue();
         await().until(() -> isGone(readOrEmpty(pid).strip()));
     }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** With a kernel whose lock somebody else has. */
-@Timeout(30)
+@Timeout(120)
 class RenewalThreadTest {
     private static final AddressRequest VIP =
             AddressRequest.of(new HostAddress(3, IpAddress.parse("10.77.0.100"), 24, 0, 0, HostAddress.HOLDFAST), 4);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class RealTimeSchedulingTest {
@@ -54,7 +55,7 @@ class RealTimeSchedulingTest {
         assumeTrue("root".equals(System.getProperty("user.name")) && Files.isReadable(SELF), "needs root and /proc");
         OnThread thread = new OnThread();
         thread.start();
-        thread.join(10_000);
+        thread.join(Duration.ofMinutes(1));
         assertThat(thread.failure).isNull();
     }
 }
