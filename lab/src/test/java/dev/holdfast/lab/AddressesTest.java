@@ -1,6 +1,6 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.RouterPair.SOON;
+import static dev.holdfast.lab.Await.LIMIT;
 import static dev.holdfast.lab.RouterPair.VIP_4;
 import static dev.holdfast.lab.RouterPair.VIP_6;
 import static dev.holdfast.lab.RouterPair.awaitLogged;
@@ -33,23 +33,23 @@ class AddressesTest {
         Host a = lab.host("a");
         List<VipWatch> watches = RouterPair.VIPS.stream().map(lab::watch).toList();
         AgentProcess agent = AgentProcess.start(a, RouterPair.holdfast(a, 200, Duration.ofSeconds(1)));
-        RouterPair.VIPS.forEach(vip -> lab.awaitSoleHolder(a, vip, SOON));
+        RouterPair.VIPS.forEach(vip -> lab.awaitSoleHolder(a, vip, LIMIT));
         // Long enough for an address that nobody renews to be gone.
         double sent = agent.metric("holdfast_vrrp_adverts_sent_total", "vrrp_instance", "VI_4");
         Await.until(
                 "six more adverts",
-                SOON,
+                LIMIT,
                 () -> agent.metric("holdfast_vrrp_adverts_sent_total", "vrrp_instance", "VI_4") >= sent + 6);
         assertThat(watches).allSatisfy(watch -> assertThat(watch.holdings()).hasSize(1));
 
         Instant alive = Instant.now();
         agent.process().kill();
-        agent.process().awaitExit(SOON);
+        agent.process().awaitExit(LIMIT);
         Instant dead = Instant.now();
         for (VipWatch watch : watches) {
             Await.until(
                     "the end of the address",
-                    SOON,
+                    LIMIT,
                     () -> watch.holdings().getLast().to().isPresent());
             // The kernel looks for expired addresses some times a second.
             assertThat(watch.holdings().getLast().to().orElseThrow())
@@ -79,7 +79,7 @@ class AddressesTest {
             awaitLogged(rival, said, "WARN +\\(VI_6\\) vip conflict: fd00:77::100" + advice);
             // The agent caches its pages for up to half a second.
             Await.untilEqual(
-                    "the conflicts in the status", SOON, () -> conflicts(rival).size(), 2);
+                    "the conflicts in the status", LIMIT, () -> conflicts(rival).size(), 2);
             assertThat(conflicts(rival))
                     .allSatisfy(conflict -> {
                         assertThat(conflict.path("mac").asText()).isEqualTo(mac);
@@ -101,10 +101,10 @@ class AddressesTest {
         awaitLogged(routers.first(), firstSaid, "\\(VI_4\\) vip conflict is over");
         awaitLogged(routers.first(), firstSaid, "\\(VI_6\\) vip conflict is over");
         for (Rival rival : both) {
-            Await.untilEqual("the conflicts in the status", SOON, () -> conflicts(rival), List.of());
+            Await.untilEqual("the conflicts in the status", LIMIT, () -> conflicts(rival), List.of());
             Await.untilEqual(
                     "the conflicts in the metrics",
-                    SOON,
+                    LIMIT,
                     () -> rival.agent().metric("holdfast_vrrp_vip_conflict"),
                     0.0);
         }
@@ -141,7 +141,7 @@ class AddressesTest {
                 int round = i;
                 Await.until(
                         "the address to be put back",
-                        SOON,
+                        LIMIT,
                         () -> routers.holdings(VIP_4).size() > round + 1 && host.holds(VIP_4));
             }
             awaitLogged(

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
@@ -20,7 +21,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class AgentTest {
-    private static final Duration SOON = Duration.ofSeconds(20);
     /** For a process to run at all, on a busy machine. */
     private static final Duration NOISE = Duration.ofSeconds(2);
 
@@ -39,21 +39,21 @@ class AgentTest {
                 AgentProcess.start(a, Router.of(Mode.V2_MULTICAST, 200).holdfast(a));
         AgentProcess agentB =
                 AgentProcess.start(b, Router.of(Mode.V2_MULTICAST, 100).holdfast(b));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
-        agentB.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
+        agentB.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
         Probe probe = new Probe(client, Router.VIP, List.of(a, b));
         lab.closeWithLab(probe);
-        Await.until("answers from a", SOON, () -> probe.answering().equals(Optional.of("a")));
+        Await.until("answers from a", LIMIT, () -> probe.answering().equals(Optional.of("a")));
 
         Instant before = Instant.now();
         assertThat(agentA.terminate()).isZero();
-        Instant taken = watch.awaitTakenBy(b, before, SOON);
+        Instant taken = watch.awaitTakenBy(b, before, LIMIT);
         assertThat(a.holds(Router.VIP)).isFalse();
         assertThat(agentA.process().isAlive()).isFalse();
         Instant resigned = Await.value(
                         "the advert with priority 0",
-                        SOON,
+                        LIMIT,
                         () -> sniffer.adverts().stream()
                                 .filter(advert -> advert.source().equals(a.address()) && advert.priority() == 0)
                                 .findFirst()
@@ -67,30 +67,30 @@ class AgentTest {
         assertThat(watch.longestOverlapSince(before))
                 .as("a waits for b's announcement, half a second at most")
                 .isLessThan(Duration.ofMillis(500).plus(NOISE));
-        Await.until("answers from b", SOON, () -> probe.answering().equals(Optional.of("b")));
+        Await.until("answers from b", LIMIT, () -> probe.answering().equals(Optional.of("b")));
         assertThat(probe.longestGapSince(before).length())
                 .as("less than if a had released the address before b took it")
                 .isLessThan(Duration.ofMillis(Mode.V2_MULTICAST.skewMillis(100)));
-        Await.until("b's state file", SOON, () -> agentB.stateFile().contains("INSTANCE VI_1 MASTER 100"));
-        agentB.process().awaitLine("(VI_1) Entering MASTER STATE", SOON);
+        Await.until("b's state file", LIMIT, () -> agentB.stateFile().contains("INSTANCE VI_1 MASTER 100"));
+        agentB.process().awaitLine("(VI_1) Entering MASTER STATE", LIMIT);
     }
 
     @Test
     void servesStatusOnAllEndpoints(Lab lab) {
         Host a = lab.host("a");
         AgentProcess agent = start(a, 200);
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agent.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         assertThat(agent.httpStatus("/healthz")).isEqualTo(200);
         assertThat(agent.httpStatus("/readyz")).isEqualTo(200);
         assertThat(agent.status().toString()).contains("VI_1", "MASTER", Router.VIP);
         assertThat(agent.command("status")).contains("VI_1", "MASTER");
         assertThat(agent.command("status", "--json")).contains("VI_1", "MASTER");
-        Await.until("the state file", SOON, () -> agent.stateFile().contains("INSTANCE VI_1 MASTER 200"));
+        Await.until("the state file", LIMIT, () -> agent.stateFile().contains("INSTANCE VI_1 MASTER 200"));
         assertThat(agent.metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_1", "to", "MASTER"))
                 .isOne();
         double sent = agent.metric("holdfast_vrrp_adverts_sent_total");
-        Await.until("adverts to be counted", SOON, () -> agent.metric("holdfast_vrrp_adverts_sent_total") > sent);
+        Await.until("adverts to be counted", LIMIT, () -> agent.metric("holdfast_vrrp_adverts_sent_total") > sent);
     }
 
     @Test
@@ -101,17 +101,17 @@ class AgentTest {
         Path healthy = a.write("healthy", "");
         AgentProcess agentA = startTracked(a, 200, healthy, 0);
         start(b, 100);
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
 
         Instant before = delete(healthy);
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
-        agentA.awaitVrrpState(Router.INSTANCE, "FAULT", SOON);
-        agentA.process().awaitLine("(VI_1) Entering FAULT STATE", SOON);
+        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
+        agentA.process().awaitLine("(VI_1) Entering FAULT STATE", LIMIT);
         assertThat(watch.longestOverlapSince(before)).isLessThan(Duration.ofMillis(140));
 
         a.write("healthy", "");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
     }
 
     @Test
@@ -119,7 +119,7 @@ class AgentTest {
         Host a = lab.host("a");
         Host b = lab.host("b");
         start(b, 100);
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
         Path healthy = a.folder().resolve("healthy");
         VipWatch watch = lab.watch(Router.VIP);
         Instant before = Instant.now();
@@ -128,12 +128,12 @@ class AgentTest {
                 Router.tolerant(Mode.V3_FAST, 200).holdfast(a, "track { scripts = [slow] }", """
                         scripts.slow { command = ["/bin/sh", "-c", "sleep 3; test -e %s"], interval = 1s, timeout = 20s, rise = 1, fall = 1 }
                         """.formatted(healthy)));
-        agent.awaitVrrpState(Router.INSTANCE, "FAULT", SOON);
+        agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         assertThat(watch.longestOverlapSince(before)).isZero();
         assertThat(b.holds(Router.VIP)).isTrue();
 
         a.write("healthy", "");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
     }
 
     @Test
@@ -144,18 +144,18 @@ class AgentTest {
         a.exec("ip", "link", "set", "far", "up");
         AgentProcess agent = AgentProcess.start(
                 a, Router.of(Router.Mode.V3_FAST, 200).holdfast(a, "track { interfaces = [uplink] }", ""));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
 
         a.exec("ip", "link", "set", "far", "down");
-        agent.awaitVrrpState(Router.INSTANCE, "FAULT", SOON);
+        agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         assertThat(a.holds(Router.VIP)).isFalse();
-        agent.process().awaitLine("Interface uplink is DOWN: no carrier", SOON);
+        agent.process().awaitLine("Interface uplink is DOWN: no carrier", LIMIT);
         a.exec("ip", "link", "set", "far", "up");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         a.exec("ip", "link", "delete", "uplink");
-        agent.awaitVrrpState(Router.INSTANCE, "FAULT", SOON);
+        agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         Await.until(
-                "the status to say so", SOON, () -> agent.status().toString().contains("no such interface"));
+                "the status to say so", LIMIT, () -> agent.status().toString().contains("no such interface"));
     }
 
     @Test
@@ -166,19 +166,19 @@ class AgentTest {
         Path healthy = a.write("healthy", "");
         AgentProcess agentA = startTracked(a, 200, healthy, -150);
         start(b, 100);
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
 
         delete(healthy);
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
-        agentA.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
+        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        agentA.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
         Await.until(
                 "a to have said its lower priority",
-                SOON,
+                LIMIT,
                 () -> sniffer.adverts().stream()
                         .anyMatch(advert -> advert.source().equals(a.address()) && advert.priority() == 50));
 
         a.write("healthy", "");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
     }
 
     private static AgentProcess startTracked(Host host, int priority, Path healthy, int weight) {
@@ -212,8 +212,8 @@ class AgentTest {
                 a,
                 Router.of(Mode.V3_FAST, 200)
                         .holdfast(a, "notify { any = [\"%s\"], stop = [\"%s\"] }".formatted(notify, stop), ""));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        Await.until("the hook of MASTER", SOON, () -> a.read("notified").contains("MASTER"));
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        Await.until("the hook of MASTER", LIMIT, () -> a.read("notified").contains("MASTER"));
         assertThat(agent.terminate()).isZero();
         assertThat(a.read("notified").lines())
                 .containsSubsequence("INSTANCE VI_1 BACKUP 200", "INSTANCE VI_1 MASTER 200", "stop");
@@ -249,13 +249,13 @@ class AgentTest {
                           notify_fault "%s" root
                         }
                         """.formatted(check, a.interfaceName(), Router.VIP, open, slow, fault));
-        agent.process().awaitLine("hook /bin/sh for BACKUP failed: exit status 1: nobody", SOON);
-        agent.process().awaitLine("not run as root: any user can change " + open, SOON);
-        Await.until("the long hook of MASTER", SOON, () -> a.read("notified").contains("master"));
+        agent.process().awaitLine("hook /bin/sh for BACKUP failed: exit status 1: nobody", LIMIT);
+        agent.process().awaitLine("not run as root: any user can change " + open, LIMIT);
+        Await.until("the long hook of MASTER", LIMIT, () -> a.read("notified").contains("master"));
         a.write("bad", "");
-        agent.process().awaitLine("Script check is DOWN: exit status 1: no service", SOON);
+        agent.process().awaitLine("Script check is DOWN: exit status 1: no service", LIMIT);
         Await.until(
-                "the hook of FAULT beside it", SOON, () -> a.read("notified").contains("fault"));
+                "the hook of FAULT beside it", LIMIT, () -> a.read("notified").contains("fault"));
         assertThat(a.read("notified")).doesNotContain("open");
     }
 
@@ -265,24 +265,24 @@ class AgentTest {
         VipWatch watch = lab.watch(Router.VIP);
         Router router = Router.tolerant(Mode.V3_FAST, 150);
         AgentProcess agent = AgentProcess.start(a, router.holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agent.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
 
         agent.reload(router.holdfast(a).replace("priority = 150", "priority = 1500"));
         Await.until(
                 "the refusal in the log",
-                SOON,
+                LIMIT,
                 () -> Pattern.compile("priority.*1500|1500.*priority")
                         .matcher(agent.log())
                         .find());
-        agent.process().awaitLine("holdfast.conf", SOON);
-        agent.process().awaitLine("1..255", SOON);
+        agent.process().awaitLine("holdfast.conf", LIMIT);
+        agent.process().awaitLine("1..255", LIMIT);
         assertThat(agent.vrrpState(Router.INSTANCE)).isEqualTo("MASTER");
 
         agent.reload("holdfast { this is not { a configuration");
         Await.until(
                 "the second refusal",
-                SOON,
+                LIMIT,
                 () -> agent.log()
                                 .lines()
                                 .filter(line -> line.contains("holdfast.conf"))
@@ -291,7 +291,7 @@ class AgentTest {
         assertThat(agent.process().isAlive()).isTrue();
 
         agent.reload(router.holdfast(a).replace("priority = 150", "priority = 180"));
-        Await.until("the new priority", SOON, () -> agent.stateFile().contains("INSTANCE VI_1 MASTER 180"));
+        Await.until("the new priority", LIMIT, () -> agent.stateFile().contains("INSTANCE VI_1 MASTER 180"));
         assertThat(watch.holdings())
                 .as("the address never moved")
                 .hasSize(1)

@@ -47,7 +47,7 @@ record AttackCost(
         try (Sniffer sniffer = lab.sniffAdvertsOf(agent.host())) {
             Await.until(
                     "an advert before the attack",
-                    Duration.ofSeconds(10),
+                    Await.LIMIT,
                     () -> !sniffer.adverts().isEmpty());
             beginAttack.run();
             long ticksBefore = processorTicks(agent);
@@ -65,7 +65,7 @@ record AttackCost(
             Instant end = Instant.now();
             Await.until(
                     "an advert after the attack",
-                    Duration.ofSeconds(10),
+                    Await.LIMIT,
                     () -> sniffer.adverts().stream()
                             .anyMatch(advert -> advert.at().isAfter(end)));
             List<Instant> times =

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
@@ -29,7 +30,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 // It measures fractions of a second, and its floods would disturb the other tests too.
 @Isolated
 class AttackTest {
-    private static final Duration SOON = Duration.ofSeconds(60);
     private static final String SECRET = "hex:" + "5a".repeat(32);
 
     /** Short to send and large to keep. */
@@ -137,7 +137,7 @@ class AttackTest {
     void onlyVrrpAndGarbageCollectorRunInRealTime(Lab lab) {
         Host a = lab.host("a");
         AgentProcess agent = AgentProcess.start(a, config(a, 200, List.of(a)));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         assumeFalse(agent.log().contains("can't be scheduled in real time"), "needs real-time scheduling");
 
         String threads = Command.run(
@@ -178,7 +178,7 @@ class AttackTest {
         List<Host> known = List.of(a, b, stranger);
         AgentProcess agent = AgentProcess.start(a, config(a, 200, known));
         AgentProcess other = AgentProcess.start(b, config(b, 100, known));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         awaitConnected(agent, other);
         int lines = other.process().lines().size();
         AttackCost cost;
@@ -201,7 +201,7 @@ class AttackTest {
         if (attacks.contains(Attack.ADVERTS)) {
             Await.until(
                     "forged signatures to be counted",
-                    SOON,
+                    LIMIT,
                     () -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_bad") > 0);
         }
         // Nothing has stopped listening.
@@ -215,7 +215,7 @@ class AttackTest {
         for (AgentProcess agent : agents) {
             Await.until(
                     "the other agent to be connected to " + agent.host(),
-                    SOON,
+                    LIMIT,
                     () -> agent.metric("holdfast_peers_connected") >= 1);
         }
     }

@@ -1,8 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
@@ -12,9 +12,6 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /** Real engines in the lab, without an agent: what the tests of healing count must be counted right. */
 @EndToEnd
 class DockerLabTest {
-    /** An election takes up to 20 s, and so does noticing that a quorum is lost. */
-    private static final Duration SOON = Duration.ofSeconds(60);
-
     private static List<String> sorted(List<Swarm.Node> nodes, Function<Swarm.Node, String> part) {
         return nodes.stream().map(part).sorted().toList();
     }
@@ -29,13 +26,13 @@ class DockerLabTest {
         b.awaitReady();
         Swarm.ofManagers(List.of(a, b));
         Await.untilEqual(
-                "the names of all nodes", SOON, () -> sorted(Swarm.nodes(a), Swarm.Node::name), List.of("a", "b"));
+                "the names of all nodes", LIMIT, () -> sorted(Swarm.nodes(a), Swarm.Node::name), List.of("a", "b"));
         Swarm.createSecret(a, "password", "1234");
         Swarm.createService(a, "web", 1);
-        Await.until("a to lead", SOON, () -> Swarm.leads(a));
+        Await.until("a to lead", LIMIT, () -> Swarm.leads(a));
         Await.untilEqual(
                 "the roles that b knows",
-                SOON,
+                LIMIT,
                 () -> sorted(Swarm.nodes(b), Swarm.Node::role),
                 List.of("manager", "manager"));
         assertThat(a.forceCalls()).isZero();
@@ -43,7 +40,7 @@ class DockerLabTest {
         assertThat(b.changingCalls()).noneMatch(call -> call.endsWith("/services/create"));
 
         b.pause();
-        Await.until("a to lose its quorum", SOON, () -> Swarm.nodes(a).isEmpty());
+        Await.until("a to lose its quorum", LIMIT, () -> Swarm.nodes(a).isEmpty());
         a.docker(
                 "swarm",
                 "init",
@@ -51,8 +48,8 @@ class DockerLabTest {
                 "--advertise-addr",
                 a.host().address());
         assertThat(a.forceCalls()).isOne();
-        Await.untilEqual("the secrets", SOON, () -> Swarm.secrets(a), List.of("password"));
+        Await.untilEqual("the secrets", LIMIT, () -> Swarm.secrets(a), List.of("password"));
         a.restart(lab);
-        Await.untilEqual("the services after a restart", SOON, () -> Swarm.services(a), List.of("web"));
+        Await.untilEqual("the services after a restart", LIMIT, () -> Swarm.services(a), List.of("web"));
     }
 }

@@ -1,10 +1,10 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -18,8 +18,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 @Order(3)
 class DoctorTest {
-    private static final Duration SOON = Duration.ofSeconds(20);
-
     private static String config(Host host, int priority, String more) {
         return """
                 holdfast {
@@ -106,7 +104,7 @@ class DoctorTest {
         // Somebody else's virtual router with the same id.
         String stranger = config(b, 100, "").replace(Router.VIP, "10.77.0.200");
         AgentProcess other = AgentProcess.start(b, stranger);
-        other.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        other.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         findsAndFixes(a, config, "vrid-in-use");
     }
 
@@ -132,7 +130,7 @@ class DoctorTest {
         List<Command.Output> outputs = new ArrayList<>();
         Await.untilEqual(
                 "the lost packets",
-                SOON.multipliedBy(3),
+                LIMIT,
                 () -> {
                     outputs.add(agent.tryCommand("doctor"));
                     return lost(outputs.getLast());
@@ -169,10 +167,10 @@ class DoctorTest {
                         .replace("virtual_router_id 51", "virtual_router_id 99"));
         agentA.awaitUp();
         agentB.awaitUp();
-        agentA.awaitVrrpState("M6", "MASTER", SOON);
+        agentA.awaitVrrpState("M6", "MASTER", LIMIT);
         Await.until(
                 "the channel",
-                SOON,
+                LIMIT,
                 () -> agentA.status().at("/peers/connected").asInt() == 1);
         int logged = bystander.process().lines().size();
 
@@ -212,7 +210,7 @@ class DoctorTest {
         b.exec("ip", "link", "set", "eth0", "mtu", "1400");
         Await.until(
                 "two MASTERs",
-                SOON,
+                LIMIT,
                 () -> agentA.cluster().path("problems").findValuesAsText("code").contains("two-masters"));
         output = awaitLost(
                 agentA,
@@ -258,22 +256,22 @@ class DoctorTest {
         Path config = b.folder().resolve("holdfast.conf");
         Await.until(
                 "one MASTER",
-                SOON,
+                LIMIT,
                 () -> agentA.vrrpState(Router.INSTANCE).equals("MASTER")
                         != agentB.vrrpState(Router.INSTANCE).equals("MASTER"));
-        Await.untilEqual("the finding", SOON, () -> findings(doctor(b, config)), List.of("duplicate-priority"));
+        Await.untilEqual("the finding", LIMIT, () -> findings(doctor(b, config)), List.of("duplicate-priority"));
         agentB.reload(config(b, 90, ""));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        Await.until("nothing to complain about", SOON, () -> doctor(b, config).ok());
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        Await.until("nothing to complain about", LIMIT, () -> doctor(b, config).ok());
 
         // One of them got another version: neither obeys the other, and each says why.
         agentB.reload(
                 config(b, 90, "holdfast.vrrp.instances." + Router.INSTANCE + " { version = 2, advert-interval = 1s }"));
-        agentB.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        agentB.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         for (AgentProcess agent : List.of(agentA, agentB)) {
             Await.until(
                     "the reason on " + agent.host().name(),
-                    SOON,
+                    LIMIT,
                     () -> agent.command("status").contains("another version of VRRP"));
         }
     }
@@ -289,7 +287,7 @@ class DoctorTest {
         for (AgentProcess agent : agents) {
             Await.until(
                     agent.host().name() + " to know all",
-                    Duration.ofSeconds(40),
+                    LIMIT,
                     () -> agent.command("status")
                                     .lines()
                                     .filter(line -> line.contains(" of " + Router.INSTANCE))
@@ -297,10 +295,11 @@ class DoctorTest {
                             == 3);
         }
         agents.get(1).process().kill();
-        Await.until("b to be missed", SOON, () -> master.command("status").contains("b is down"));
+        Await.until("b to be missed", LIMIT, () -> master.command("status").contains("b is down"));
         master.restart();
-        Await.until("b to be missed still", SOON, () -> master.command("status").contains("b is down"));
+        Await.until(
+                "b to be missed still", LIMIT, () -> master.command("status").contains("b is down"));
         master.command("forget", "b");
-        Await.until("b to be forgotten", SOON, () -> !master.command("status").contains("b is down"));
+        Await.until("b to be forgotten", LIMIT, () -> !master.command("status").contains("b is down"));
     }
 }

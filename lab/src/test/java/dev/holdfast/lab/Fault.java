@@ -282,7 +282,7 @@ enum Fault {
                 Instant restored = unplugAndPlug(routers);
                 routers.awaitHolders(Set.of(routers.first()));
                 awaitLogged(routers.first(), said, "HTTP closes 0\\.0\\.0\\.0:9651.*too many open files");
-                Await.until("a client to be cut off", RouterPair.SOON, clients::areCutOff);
+                Await.until("a client to be cut off", Await.LIMIT, clients::areCutOff);
                 awaitLogged(routers.first(), said, "HTTP listens on");
                 return restored;
             } finally {

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
@@ -22,7 +23,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 class HandOverTest {
     private static final int HIGH = 200;
     private static final int LOW = 100;
-    private static final Duration SOON = Duration.ofSeconds(20);
 
     /** None on a quiet machine, which the bench shows; with the release before the take-over it was more than 500. */
     private static final int LOST = 20;
@@ -62,15 +62,15 @@ class HandOverTest {
         switch (successor) {
             case HOLDFAST ->
                 AgentProcess.start(b, Router.tolerant(mode, LOW).holdfast(b))
-                        .awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
+                        .awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
             case KEEPALIVED -> Keepalived.start(b, Router.tolerant(mode, LOW).keepalived(b));
         }
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         Probe probe = new Probe(client, Router.VIP, List.of(a, b));
         lab.closeWithLab(probe);
         awaitAnswersOf(a, probe);
 
-        master.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        master.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         Instant asked = Instant.now();
         String said = "";
         switch (order) {
@@ -79,15 +79,15 @@ class HandOverTest {
         }
 
         awaitAnswersOf(b, probe);
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
         Await.holdsFor("b holds the address", Duration.ofSeconds(1), () -> b.holds(Router.VIP));
         assertThat(probe.lostSince(asked)).as("questions without an answer").isLessThanOrEqualTo(LOST);
         switch (order) {
-            case TERM -> assertThat(master.process().awaitExit(SOON)).isZero();
+            case TERM -> assertThat(master.process().awaitExit(LIMIT)).isZero();
             case COMMAND -> {
                 assertThat(said).startsWith("VI_1: " + b.address() + " took over after ");
-                master.process().awaitLine("Entering BACKUP STATE: handed over on request", SOON);
-                master.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
+                master.process().awaitLine("Entering BACKUP STATE: handed over on request", LIMIT);
+                master.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
                 // Longer than a preemption takes.
                 Await.holdsFor(
                         "a obeys a lower priority",
@@ -106,7 +106,7 @@ class HandOverTest {
         Host client = lab.host("client");
         AgentProcess master =
                 AgentProcess.start(a, Router.of(Mode.V3_FAST, HIGH).holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         Probe probe = new Probe(client, Router.VIP, List.of(a));
         lab.closeWithLab(probe);
         awaitAnswersOf(a, probe);
@@ -117,7 +117,7 @@ class HandOverTest {
             assertThat(result.err()).contains("nobody took over").contains("MASTER as before");
         });
 
-        master.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        master.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         assertThat(probe.lostSince(asked)).isLessThanOrEqualTo(LOST);
     }
 
@@ -125,34 +125,34 @@ class HandOverTest {
     void addressExpiresIfKilledDuringHandOver(Lab lab) {
         Host a = lab.host("a");
         AgentProcess master = AgentProcess.start(a, SLOW_TO_LEAVE.holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
 
-        master.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        master.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         master.process().signal("TERM");
-        master.process().awaitLine("Leaving", SOON);
+        master.process().awaitLine("Leaving", LIMIT);
         assertThat(a.holds(Router.VIP)).isTrue();
         master.process().signal("KILL");
 
-        Await.until("the kernel to remove the address", SOON, () -> !a.holds(Router.VIP));
+        Await.until("the kernel to remove the address", LIMIT, () -> !a.holds(Router.VIP));
     }
 
     @Test
     void secondSigtermEndsWaitForSuccessor(Lab lab) {
         Host a = lab.host("a");
         AgentProcess master = AgentProcess.start(a, SLOW_TO_LEAVE.holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
 
-        master.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        master.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         master.process().signal("TERM");
-        master.process().awaitLine("Leaving", SOON);
+        master.process().awaitLine("Leaving", LIMIT);
         master.process().signal("TERM");
 
-        assertThat(master.process().awaitExit(SOON)).isZero();
+        assertThat(master.process().awaitExit(LIMIT)).isZero();
         assertThat(master.log()).contains("Not waiting for a successor any longer");
         assertThat(a.holds(Router.VIP)).isFalse();
     }
 
     private static void awaitAnswersOf(Host host, Probe probe) {
-        Await.until("answers of " + host, SOON, () -> probe.answering().equals(Optional.of(host.name())));
+        Await.until("answers of " + host, LIMIT, () -> probe.answering().equals(Optional.of(host.name())));
     }
 }

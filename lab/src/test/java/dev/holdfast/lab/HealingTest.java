@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -15,10 +16,6 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @Order(1)
 @ResourceLock("engines")
 class HealingTest {
-    private static final Duration SOON = Duration.ofSeconds(15);
-    /** An election takes up to 20 s, noticing the loss of a quorum about as long. */
-    private static final Duration RAFT = Duration.ofSeconds(60);
-
     private final AgentCluster joined = new AgentCluster();
 
     private static List<Dockerd> engines(Lab lab, Host... hosts) {
@@ -54,30 +51,30 @@ class HealingTest {
         AgentProcess agentA = agent(engineA, 200, "");
         // Right in form and wrong for this host, as after copying a configuration: healing must wait for a better one.
         AgentProcess agentB = agent(engineB, 100, "advertise-address = \"10.77.0.99\"");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agentA.awaitSwarmState("HAS_LEADER", SOON);
-        agentB.awaitSwarmState("HAS_LEADER", SOON);
-        Await.until("a to lead", SOON, () -> Swarm.leads(engineA));
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agentA.awaitSwarmState("HAS_LEADER", LIMIT);
+        agentB.awaitSwarmState("HAS_LEADER", LIMIT);
+        Await.until("a to lead", LIMIT, () -> Swarm.leads(engineA));
         List<String> callsOfA = engineA.changingCalls();
         List<String> callsOfB = engineB.changingCalls();
 
         a.link().cut();
-        Await.until("b to hold the address", SOON, () -> b.holds(Router.VIP));
-        agentB.awaitSwarmState("NO_LEADER", RAFT);
-        agentB.awaitRefusal("advertise-address-not-local", RAFT);
+        Await.until("b to hold the address", LIMIT, () -> b.holds(Router.VIP));
+        agentB.awaitSwarmState("NO_LEADER", LIMIT);
+        agentB.awaitRefusal("advertise-address-not-local", LIMIT);
         assertThat(engineB.changingCalls()).isEqualTo(callsOfB);
         // The one that is cut off has lost its leader as well, still holds the address, and nobody answers it.
-        agentA.awaitSwarmState("NO_LEADER", RAFT);
-        agentA.awaitRefusal("witness-silent", RAFT);
+        agentA.awaitSwarmState("NO_LEADER", LIMIT);
+        agentA.awaitRefusal("witness-silent", LIMIT);
 
         agentB.reload(SwarmStatesTest.config(b, 100, engineB.url(), engineB.restartSetting()));
-        agentB.process().awaitLine("quorum healed", RAFT.multipliedBy(2));
-        Await.until("b to lead a Swarm that works", RAFT, () -> Swarm.leads(engineB));
-        agentB.awaitSwarmState("HAS_LEADER", RAFT);
-        Await.untilEqual("b's secrets", RAFT, () -> Swarm.secrets(engineB), List.of("password"));
-        Await.untilEqual("b's services", RAFT, () -> Swarm.services(engineB), List.of("web"));
+        agentB.process().awaitLine("quorum healed", LIMIT);
+        Await.until("b to lead a Swarm that works", LIMIT, () -> Swarm.leads(engineB));
+        agentB.awaitSwarmState("HAS_LEADER", LIMIT);
+        Await.untilEqual("b's secrets", LIMIT, () -> Swarm.secrets(engineB), List.of("password"));
+        Await.untilEqual("b's services", LIMIT, () -> Swarm.services(engineB), List.of("web"));
         // The agent shows the leader at once, and counts the force when it has checked the network.
-        Await.untilEqual("force calls the agent counted", RAFT, agentB::forceCalls, 1L);
+        Await.untilEqual("force calls the agent counted", LIMIT, agentB::forceCalls, 1L);
         assertThat(engineB.forceCalls()).as("force calls the engine received").isOne();
 
         assertThat(engineA.changingCalls()).isEqualTo(callsOfA);
@@ -88,20 +85,20 @@ class HealingTest {
         // Back again it is MASTER at once, while its engine says "no leader" for up to 20 s: the moment for a second
         // force.
         a.link().restore();
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         Await.until(
                 "a to be a reachable manager again",
-                Duration.ofMinutes(2),
+                LIMIT,
                 () -> Swarm.nodes(engineB).stream()
                                 .filter(Swarm.Node::reachableManager)
                                 .count()
                         == 2);
-        agentA.awaitSwarmState("HAS_LEADER", SOON);
+        agentA.awaitSwarmState("HAS_LEADER", LIMIT);
         assertThat(engineA.forceCalls() + engineB.forceCalls())
                 .as("force calls in all")
                 .isOne();
         assertThat(engineA.changingCalls()).isEqualTo(callsOfA);
-        Await.untilEqual("a's services", RAFT, () -> Swarm.services(engineA), List.of("web"));
+        Await.untilEqual("a's services", LIMIT, () -> Swarm.services(engineA), List.of("web"));
         // A container on each host finds both tasks by name and reaches them.
         String reachesBoth = """
         set -- $(nslookup -type=a web. | busybox awk '/^Name/ { found = 1 } found && /^Address/ { print $NF }')
@@ -110,7 +107,7 @@ class HealingTest {
         for (Dockerd engine : List.of(engineA, engineB)) {
             Await.until(
                     "both tasks to answer",
-                    Duration.ofMinutes(2),
+                    LIMIT,
                     () -> engine.docker("ps", "--quiet", "--filter", "name=web")
                             .lines()
                             .anyMatch(id -> engine.dockerSucceeds("exec", id, "sh", "-c", reachesBoth)));
@@ -119,7 +116,7 @@ class HealingTest {
         // The host that was away tells what the other one did.
         Await.until(
                 "the scenario on a",
-                RAFT,
+                LIMIT,
                 () -> Stream.of("a is lost", "b forces a new cluster", "a is back", "All managers are back (a, b)")
                         .allMatch(agentA.tryCommand("history").out()::contains));
     }
@@ -135,14 +132,14 @@ class HealingTest {
 
         // On the way: what the third one is before it is a manager.
         AgentProcess agentC = joined.add(hosts.get(2), SwarmStatesTest.config(hosts.get(2), 50, third.url(), ""));
-        lab.awaitSoleHolder(hosts.get(2), Router.VIP, SOON);
-        agentC.awaitSwarmState("INACTIVE", SOON);
-        agentC.awaitRefusal("not-in-swarm", SOON);
+        lab.awaitSoleHolder(hosts.get(2), Router.VIP, LIMIT);
+        agentC.awaitSwarmState("INACTIVE", LIMIT);
+        agentC.awaitRefusal("not-in-swarm", LIMIT);
         Swarm.ofManagers(engines.subList(0, 2));
         Swarm.join(first, third, "worker");
-        agentC.awaitSwarmState("WORKER", SOON);
-        agentC.awaitRefusal("not-a-manager", SOON);
-        agentC.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        agentC.awaitSwarmState("WORKER", LIMIT);
+        agentC.awaitRefusal("not-a-manager", LIMIT);
+        agentC.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         assertThat(third.forceCalls()).isZero();
         first.docker(
                 "node",
@@ -150,7 +147,7 @@ class HealingTest {
                 third.get("/info").path("Swarm").path("NodeID").asText());
         Await.until(
                 "three managers",
-                RAFT,
+                LIMIT,
                 () -> Swarm.nodes(first).stream()
                                 .filter(Swarm.Node::reachableManager)
                                 .count()
@@ -158,16 +155,16 @@ class HealingTest {
 
         AgentProcess agentB = agent(engines.get(1), 100, "");
         AgentProcess agentA = agent(first, 200, "");
-        lab.awaitSoleHolder(hosts.get(0), Router.VIP, SOON);
+        lab.awaitSoleHolder(hosts.get(0), Router.VIP, LIMIT);
         List<AgentProcess> agents = List.of(agentA, agentB, agentC);
-        agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", SOON));
+        agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", LIMIT));
         List<List<String>> calls = engines.stream().map(Dockerd::changingCalls).toList();
 
         hosts.get(0).link().cut();
-        Await.until("b to hold the address", SOON, () -> hosts.get(1).holds(Router.VIP));
+        Await.until("b to hold the address", LIMIT, () -> hosts.get(1).holds(Router.VIP));
         Dockerd second = engines.get(1);
-        Await.until("b or c to lead", RAFT, () -> Swarm.leads(second) || Swarm.leads(third));
-        agentB.awaitSwarmState("HAS_LEADER", RAFT);
+        Await.until("b or c to lead", LIMIT, () -> Swarm.leads(second) || Swarm.leads(third));
+        agentB.awaitSwarmState("HAS_LEADER", LIMIT);
         // Twice the hold: whoever wanted to force has had its time.
         Await.holdsFor(
                 "two managers with a leader, and no force",
@@ -177,9 +174,9 @@ class HealingTest {
         assertThat(engines.stream().map(Dockerd::changingCalls).toList())
                 .as("no engine was told to change anything")
                 .isEqualTo(calls);
-        Await.untilEqual("managers that b reaches", RAFT, () -> SwarmCluster.reachableManagers(second), 2);
+        Await.untilEqual("managers that b reaches", LIMIT, () -> SwarmCluster.reachableManagers(second), 2);
         Swarm.createService(second, "still-works", 1);
-        Await.untilEqual("c's services", RAFT, () -> Swarm.services(third), List.of("still-works"));
+        Await.untilEqual("c's services", LIMIT, () -> Swarm.services(third), List.of("still-works"));
     }
 
     @Test
@@ -193,15 +190,15 @@ class HealingTest {
         AgentProcess worker = agent(engines.getLast(), 200, "");
         agent(engines.getFirst(), 150, "");
         agent(left, 100, "");
-        lab.awaitSoleHolder(engines.getLast().host(), Router.VIP, SOON);
+        lab.awaitSoleHolder(engines.getLast().host(), Router.VIP, LIMIT);
         Await.until(
                 "the forecast",
-                RAFT,
+                LIMIT,
                 () -> worker.tryCommand("whatif", "--lose", "a").out().contains("b heals it"));
         assertThat(worker.command("whatif", "--lose", "a,gateway")).contains("b does not heal it", "witness-silent");
 
         engines.getFirst().host().link().cut();
-        Await.until("b to lead", RAFT.multipliedBy(2), () -> Swarm.leads(left));
+        Await.until("b to lead", LIMIT, () -> Swarm.leads(left));
         assertThat(engines.stream().map(Dockerd::forceCalls).map(Number::intValue))
                 .containsExactly(0, 1, 0);
         assertThat(engines.getLast().host().holds(Router.VIP)).isTrue();

@@ -1,9 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
-import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -14,30 +14,28 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class HostFaultsTest {
-    private static final Duration SOON = Duration.ofSeconds(10);
-
     @Test
     void toleratesInterfaceThatAppearsLateAndVanishes(Lab lab) {
         Host a = lab.host("a");
         AgentProcess agent = AgentProcess.start(
                 a, Router.of(Mode.V3_FAST, 200).holdfast(a).replace("interface = eth0", "interface = eth9"));
-        agent.awaitVrrpState(Router.INSTANCE, "FAULT", SOON);
+        agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         assertThat(agent.process()
-                        .awaitLine("(VI_1) Entering FAULT STATE", SOON)
+                        .awaitLine("(VI_1) Entering FAULT STATE", LIMIT)
                         .text())
                 .contains("eth9");
 
         Link late = a.attach("eth9", "10.77.0.55/24");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agent.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
 
         late.remove();
-        agent.awaitVrrpState(Router.INSTANCE, "FAULT", SOON);
+        agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         assertThat(agent.process().isAlive()).isTrue();
 
         a.attach("eth9", "10.77.0.55/24");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agent.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
     }
 
     @Test
@@ -46,27 +44,27 @@ class HostFaultsTest {
         Host b = lab.host("b");
         AgentProcess agentA = AgentProcess.start(a, Router.of(Mode.V3_FAST, 200).holdfast(a));
         AgentProcess.start(b, Router.of(Mode.V3_FAST, 100).holdfast(b));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
 
         a.link().unplug();
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
-        agentA.awaitVrrpState(Router.INSTANCE, "FAULT", SOON);
+        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
 
         a.link().plug();
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
     }
 
     @Test
     void followsInterfaceDownAndUp(Lab lab) {
         Host a = lab.host("a");
         AgentProcess agent = AgentProcess.start(a, Router.of(Mode.V3_FAST, 200).holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         a.exec("ip", "link", "set", "eth0", "down");
-        agent.awaitVrrpState(Router.INSTANCE, "FAULT", SOON);
+        agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         assertThat(a.holds(Router.VIP)).isFalse();
         a.exec("ip", "link", "set", "eth0", "up");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
     }
 
     @Test
@@ -75,8 +73,8 @@ class HostFaultsTest {
         Host stranger = lab.host("stranger");
         VipWatch watch = lab.watch(Router.VIP);
         AgentProcess agent = AgentProcess.start(a, Router.of(Mode.V2_PASS, 200).holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agent.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
 
         Random random = new Random(20260101);
         int packets = 2_000;
@@ -95,7 +93,7 @@ class HostFaultsTest {
         // Those with a virtual router id that nobody runs here belong to no instance.
         Await.until(
                 "refusals to be counted",
-                SOON,
+                LIMIT,
                 () -> agent.metric("holdfast_vrrp_rejected_total") + agent.metric("holdfast_vrrp_stray_rejected_total")
                         >= packets * 0.95);
         for (String reason : List.of("ttl", "version", "type", "length")) {
@@ -134,7 +132,7 @@ class HostFaultsTest {
                 a.folder().resolve("run").toString(),
                 "--state-dir",
                 a.folder().resolve("state").toString());
-        assertThat(unprivileged.awaitExit(SOON)).isOne();
+        assertThat(unprivileged.awaitExit(LIMIT)).isOne();
         assertThat(unprivileged.log()).contains("CAP_NET_RAW").doesNotContain("\tat ");
     }
 
@@ -143,7 +141,7 @@ class HostFaultsTest {
         Host a = lab.host("a");
         LabProcess process =
                 a.start("missing", AgentProcess.executable().toString(), "run", "-c", a.folder() + "/nowhere.conf");
-        assertThat(process.awaitExit(SOON)).isEqualTo(3);
+        assertThat(process.awaitExit(LIMIT)).isEqualTo(3);
         assertThat(process.log()).contains("nowhere.conf").doesNotContain("\tat ");
     }
 
@@ -156,7 +154,7 @@ class HostFaultsTest {
                         .holdfast(a)
                         .replace("priority = 200", "priority = 0")
                         .replace("virtual-router-id = 51", "virtual-router-id = 300"));
-        assertThat(agent.process().awaitExit(SOON)).isEqualTo(3);
+        assertThat(agent.process().awaitExit(LIMIT)).isEqualTo(3);
         assertThat(agent.log()).contains("priority", "virtual-router-id", "300", "1..255", "holdfast.conf");
         assertThat(a.holds(Router.VIP)).isFalse();
     }

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -62,7 +61,7 @@ class ImageTest {
                 .redirectInput(new File("/dev/null"))
                 .start();
         try {
-            assertThat(watchdog.waitFor(Duration.ofMinutes(2))).isTrue();
+            assertThat(watchdog.waitFor(Await.LIMIT)).isTrue();
             assertThat(watchdog.exitValue()).isZero();
             assertThat(watchdog.getInputStream().readAllBytes()).containsExactly(0);
         } finally {
@@ -125,7 +124,7 @@ class ImageTest {
                             VERSION.matcher(file.getFileName().toString()).replaceFirst("")))
                     .forEach(jar -> jdeps.add(jar.toString()));
         }
-        List<String> used = Command.run(Duration.ofMinutes(2), jdeps)
+        List<String> used = Command.run(Await.LIMIT, jdeps)
                 .orThrow()
                 .out()
                 .lines()
@@ -189,7 +188,8 @@ class ImageTest {
                     Router.of(Router.Mode.V3_FAST, 200).holdfast(host),
                     new AgentProcess.Surroundings(
                             List.of(), List.of("HOLDFAST_JAVA_OPTS=-Dlogback.configurationFile=" + xml)));
-            await().untilAsserted(() -> assertThat(log).content().contains("mine: (VI_1) Entering MASTER STATE"));
+            await().atMost(Await.LIMIT)
+                    .untilAsserted(() -> assertThat(log).content().contains("mine: (VI_1) Entering MASTER STATE"));
         }
     }
 
@@ -204,8 +204,7 @@ class ImageTest {
                     new AgentProcess.Surroundings(
                             List.of(), List.of("HOLDFAST_JAVA_OPTS=-Xlog:class+load=info:file=" + loaded)));
             // Not by the metrics, which the training run leaves out.
-            Await.until(
-                    "MASTER", Duration.ofSeconds(20), () -> agent.stateFile().contains("VI_1 MASTER"));
+            Await.until("MASTER", Await.LIMIT, () -> agent.stateFile().contains("VI_1 MASTER"));
             agent.close();
             // A hidden class of a lambda or a switch has a slash in its name and is made anew, as the virtual machine
             // sees fit.

@@ -1,10 +1,10 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Order;
@@ -18,7 +18,6 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @Execution(ExecutionMode.CONCURRENT)
 @Order(3)
 class InitTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
     private static final String FILE = "first.conf";
 
     private static Command.Output init(Host host, String vip, String... more) {
@@ -44,7 +43,7 @@ class InitTest {
         Host b = lab.host("b");
         assertThat(init(a, Router.VIP).orThrow().out()).contains("holdfast join " + Router.VIP, "holdfast token");
         AgentProcess.start(a, a.read(FILE));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
 
         assertRefused(init(b, Router.VIP), "sudo holdfast join " + Router.VIP);
         assertThat(b.read(FILE)).isEmpty();
@@ -60,7 +59,7 @@ class InitTest {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Keepalived keepalived = Keepalived.start(a, Router.of(Mode.V2_PASS, 100).keepalived(a));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
 
         assertDone(init(b, Router.VIP));
         assertThat(b.exec("stat", "-c", "%a", FILE)).isEqualToIgnoringNewLines("600");
@@ -79,7 +78,7 @@ class InitTest {
         a.link().unplug();
         Await.until(
                 "a to lose its link",
-                SOON,
+                LIMIT,
                 () -> a.exec("ip", "link", "show", "eth0").contains("NO-CARRIER"));
         assertRefused(init(a, Router.VIP), "no-link");
         assertDone(init(a, Router.VIP, "--force"));
@@ -92,7 +91,7 @@ class InitTest {
         Host stranger = lab.host("c");
         Keepalived keepalived =
                 Keepalived.start(a, Router.of(Mode.V3_UNICAST, 100, b).keepalived(a));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
 
         assertRefused(init(stranger, Router.VIP), "address-taken");
         assertRefused(init(b, Router.VIP), "peers-unknown");
@@ -105,13 +104,13 @@ class InitTest {
         AgentProcess agent = AgentProcess.start(b, b.read(FILE));
         Await.untilEqual(
                 "the MASTER that b follows",
-                SOON,
+                LIMIT,
                 () -> agent.status().at("/instances/0/master/address").asText(),
                 a.address());
         assertThat(lab.holders(Router.VIP)).containsExactly(a);
         assertThat(agent.status().at("/instances/0/rejected")).isEmpty();
         keepalived.stop();
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
     }
 
     @Test
@@ -126,7 +125,7 @@ class InitTest {
         host.exec("ip", "link", "set", "lan-peer", "up");
         Await.until(
                 "lan to have a link",
-                SOON,
+                LIMIT,
                 () -> host.exec("ip", "link", "show", "lan").contains("state UP"));
         host.exec("ip", "addr", "add", "10.78.0.11/24", "dev", "lan");
         assertThat(host.run(

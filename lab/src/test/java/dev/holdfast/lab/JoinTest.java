@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -26,14 +27,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Execution(ExecutionMode.CONCURRENT)
 @Order(3)
 class JoinTest {
-    private static final Duration SOON = Duration.ofSeconds(60);
     private static final String RECEIVER = "http://" + Lab.GATEWAY + ":8000";
     private static final String FILE = "holdfast.conf";
     private static final String SECRET = "holdfast.secret";
 
     private static Command.Output holdfast(Host host, String arguments) {
         return host.run(
-                SOON,
+                LIMIT,
                 "sh",
                 "-c",
                 AgentProcess.executable() + " " + arguments + " --output "
@@ -43,7 +43,7 @@ class JoinTest {
     private static AgentProcess init(Host host, String options, Lab lab) {
         holdfast(host, "init --vip " + Router.VIP + " " + options).orThrow();
         AgentProcess agent = start(host);
-        lab.awaitSoleHolder(host, Router.VIP, SOON);
+        lab.awaitSoleHolder(host, Router.VIP, LIMIT);
         return agent;
     }
 
@@ -65,7 +65,7 @@ class JoinTest {
         for (AgentProcess agent : agents) {
             Await.untilEqual(
                     "the members, connections and rows on " + agent.host(),
-                    SOON,
+                    LIMIT,
                     () -> {
                         JsonNode peers = agent.status().path("peers");
                         return List.of(
@@ -85,7 +85,7 @@ class JoinTest {
         for (int i = 0; i < agents.length; i++) {
             AgentProcess agent = agents[i];
             double enough = before[i] + 4;
-            Await.until("adverts on " + agent.host(), SOON, () -> agent.metric(received) >= enough);
+            Await.until("adverts on " + agent.host(), LIMIT, () -> agent.metric(received) >= enough);
             assertThat(agent.log()).doesNotContain("Entering MASTER");
         }
     }
@@ -95,7 +95,7 @@ class JoinTest {
         AgentProcess rival = AgentProcess.start(stranger, Router.of(mode, 255).holdfast(stranger, "", ""));
         Await.until(
                 "the stranger's adverts",
-                SOON,
+                LIMIT,
                 () -> master.metric("holdfast_vrrp_rejected_total", "reason", "hmac_missing") >= 3);
         assertThat(master.log().substring(master.log().indexOf("Entering MASTER")))
                 .doesNotContain("Entering BACKUP");
@@ -126,7 +126,7 @@ class JoinTest {
         assertThat(b.log()).doesNotContain("Entering MASTER");
         assertThat(a.log() + b.log() + a.status() + second.read(FILE)).doesNotContain(token.strip());
         a.terminate();
-        lab.awaitSoleHolder(second, Router.VIP, SOON);
+        lab.awaitSoleHolder(second, Router.VIP, LIMIT);
     }
 
     @Test
@@ -142,7 +142,7 @@ class JoinTest {
 
         String atTerminal = AgentProcess.executable() + " join " + Router.VIP + " --force --output " + FILE;
         assertThat(b.exec(
-                        SOON,
+                        LIMIT,
                         "sh",
                         "-c",
                         "script -qec '" + atTerminal + "' /dev/null <" + b.writeSecret("answers", token + "yes\n")))
@@ -170,7 +170,7 @@ class JoinTest {
         awaitMessage(messages, "/hush-new", "policy is now observe");
 
         c.restart();
-        Await.untilEqual("the policy on c", SOON, () -> c.command("get", "policy"), "observe\n");
+        Await.untilEqual("the policy on c", LIMIT, () -> c.command("get", "policy"), "observe\n");
         assertThat(c.command("get", "alerts")).contains("/hush-new");
         c.command("alerts", "test");
         awaitMessage(messages, "/hush-new", "Messages from c");
@@ -197,7 +197,7 @@ class JoinTest {
         awaitCluster(a, b);
 
         a.command("maintenance", "on");
-        lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
+        lab.awaitSoleHolder(b.host(), Router.VIP, LIMIT);
         a.command("reload");
         assertThat(a.vrrpState(Router.INSTANCE)).isEqualTo("FAULT");
         assertThat(b.command("status")).contains("in maintenance").doesNotContain("warning", "error");
@@ -207,10 +207,10 @@ class JoinTest {
                 .doesNotContain("warning");
 
         a.restart();
-        a.awaitVrrpState(Router.INSTANCE, "FAULT", SOON);
+        a.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         a.command("maintenance", "off");
         b.command("maintenance", "on");
-        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+        lab.awaitSoleHolder(a.host(), Router.VIP, LIMIT);
     }
 
     @Test
@@ -241,7 +241,7 @@ class JoinTest {
         assertAlwaysBackup(b);
         assertThat(b.command("get", "policy")).isEqualTo("observe\n");
         b.command("set", "policy", "guarded");
-        Await.untilEqual("the policy on a", SOON, () -> a.command("get", "policy"), "guarded\n");
+        Await.untilEqual("the policy on a", LIMIT, () -> a.command("get", "policy"), "guarded\n");
     }
 
     private static String tokenWithAnotherKeyId(String old) {
@@ -272,7 +272,7 @@ class JoinTest {
     private static void awaitMessage(List<String> messages, String path, String text) {
         Await.until(
                 text + " at " + path,
-                SOON,
+                LIMIT,
                 () -> messages.stream().anyMatch(each -> each.startsWith(path) && each.contains(text)));
     }
 
@@ -293,7 +293,7 @@ class JoinTest {
 
         b.process().kill();
         AgentProcess cloneOfB = startClone(b, lab.host("e"));
-        Await.until("b to be known at its new address", SOON, () -> {
+        Await.until("b to be known at its new address", LIMIT, () -> {
             JsonNode status = c.status();
             assertThat(status.toString()).doesNotContain("duplicate-name");
             return status.at("/peers/connected").asInt() == 2
@@ -328,7 +328,7 @@ class JoinTest {
         for (AgentProcess agent : agents) {
             Await.untilEqual(
                     "the problems on " + agent.host(),
-                    SOON,
+                    LIMIT,
                     () -> agent.cluster()
                             .path("problems")
                             .valueStream()
@@ -344,7 +344,7 @@ class JoinTest {
         holdfast(host, "init --vip " + Router.VIP).orThrow();
         AgentProcess agent = AgentProcess.start(
                 host, host.read(FILE), new AgentProcess.Surroundings(List.of("unshare", "--mount"), List.of()));
-        lab.awaitSoleHolder(host, Router.VIP, SOON);
+        lab.awaitSoleHolder(host, Router.VIP, LIMIT);
         String state = host.folder().resolve("state").toString();
         host.exec("nsenter", "--mount", "--target=" + agent.process().pid(), "mount", "-o", "bind,ro", state, state);
 
@@ -354,10 +354,10 @@ class JoinTest {
                         .strip())
                 .isEqualTo(
                         "warning: this lasts only until Holdfast restarts, because its state directory can't be written");
-        Await.until("the address to go", SOON, () -> !host.holds(Router.VIP));
+        Await.until("the address to go", LIMIT, () -> !host.holds(Router.VIP));
 
         assertThat(agent.tryCommand("maintenance", "off").orThrow().err()).isEmpty();
-        lab.awaitSoleHolder(host, Router.VIP, SOON);
+        lab.awaitSoleHolder(host, Router.VIP, LIMIT);
     }
 
     @Test
@@ -391,7 +391,7 @@ class JoinTest {
         awaitCluster(a, b, c);
 
         a.terminate();
-        lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
+        lab.awaitSoleHolder(b.host(), Router.VIP, LIMIT);
         assertAlwaysBackup(c);
         c.command("forget", "a");
         awaitCluster(b, c);
@@ -399,18 +399,18 @@ class JoinTest {
         // It was not gone after all.
         a.restart();
         awaitCluster(a, b, c);
-        Await.until("one holder", SOON, () -> lab.holders(Router.VIP).size() == 1);
+        Await.until("one holder", LIMIT, () -> lab.holders(Router.VIP).size() == 1);
 
         // The first host's priorities still name both.
         c.terminate();
         a.command("forget", "never");
         Await.until(
                 "c to be forgotten",
-                SOON,
+                LIMIT,
                 () -> b.tryCommand("forget", third.address()).exit() == 0);
         Await.untilEqual(
                 "the hosts in a's status",
-                SOON,
+                LIMIT,
                 () -> a.cluster().path("agents").size(),
                 2);
     }
@@ -436,10 +436,12 @@ class JoinTest {
         AgentProcess a = init(lab.host("a"), "--node a", lab);
         AgentProcess b = start(second);
         Await.until(
-                "the advice", SOON, () -> b.status().path("problems").toString().contains("holdfast join"));
+                "the advice",
+                LIMIT,
+                () -> b.status().path("problems").toString().contains("holdfast join"));
         join(second, a.host().address(), a.command("token")).orThrow();
         awaitCluster(a, b);
-        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+        lab.awaitSoleHolder(a.host(), Router.VIP, LIMIT);
     }
 
     @Test
@@ -450,7 +452,7 @@ class JoinTest {
         Host third = lab.host("c");
         Keepalived keepalived =
                 Keepalived.start(third, Router.of(Mode.V2_PASS, 200).keepalived(third));
-        lab.awaitSoleHolder(third, Router.VIP, SOON);
+        lab.awaitSoleHolder(third, Router.VIP, LIMIT);
         AgentProcess a = AgentProcess.start(first, imported(first, 150));
         AgentProcess b = AgentProcess.start(second, imported(second, 100), FakeClock.around(second));
         FakeClock.set(second, Duration.ofDays(-400));
@@ -462,14 +464,15 @@ class JoinTest {
         assertThat(a.tryCommand("sign", "--yes").err()).contains("not-joined: " + third.address());
 
         keepalived.stop();
-        lab.awaitSoleHolder(first, Router.VIP, SOON);
+        lab.awaitSoleHolder(first, Router.VIP, LIMIT);
         AgentProcess c = AgentProcess.start(third, imported(third, 50));
         join(third, Router.VIP, token).orThrow();
         awaitCluster(a, b, c);
         assertThat(a.tryCommand("sign").exit()).isOne();
         a.command("sign", "--yes");
         for (AgentProcess agent : List.of(a, b, c)) {
-            Await.until("signed adverts", SOON, () -> !agent.status().toString().contains("adverts-unsigned"));
+            Await.until(
+                    "signed adverts", LIMIT, () -> !agent.status().toString().contains("adverts-unsigned"));
         }
         assertAlwaysBackup(b, c);
         assertThat(a.log()).containsOnlyOnce("Entering MASTER");
@@ -477,7 +480,7 @@ class JoinTest {
         // Also after a restart, with nobody to ask.
         List.of(c, b, a).forEach(AgentProcess::terminate);
         a.restart();
-        lab.awaitSoleHolder(first, Router.VIP, SOON);
+        lab.awaitSoleHolder(first, Router.VIP, LIMIT);
         assertStrangerLoses(a, Mode.V2_PASS, lab);
     }
 
@@ -489,17 +492,18 @@ class JoinTest {
         AgentProcess a = AgentProcess.start(first, imported(first, 150));
         AgentProcess b = AgentProcess.start(second, imported(second, 100));
         String token = a.command("token");
-        Await.until("the join", SOON, () -> join(second, first.address(), token).exit() == 0);
+        Await.until(
+                "the join", LIMIT, () -> join(second, first.address(), token).exit() == 0);
         awaitCluster(a, b);
         a.command("sign", "--yes");
-        Await.until("signed adverts", SOON, () -> !b.status().toString().contains("adverts-unsigned"));
+        Await.until("signed adverts", LIMIT, () -> !b.status().toString().contains("adverts-unsigned"));
 
         a.terminate();
-        lab.awaitSoleHolder(second, Router.VIP, SOON);
+        lab.awaitSoleHolder(second, Router.VIP, LIMIT);
         first.exec("rm", "-r", "state");
         a.restart();
 
-        lab.awaitSoleHolder(first, Router.VIP, SOON);
+        lab.awaitSoleHolder(first, Router.VIP, LIMIT);
         awaitCluster(a, b);
     }
 

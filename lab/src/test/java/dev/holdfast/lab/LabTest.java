@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @EndToEnd
 class LabTest {
     private static final String VIP = "10.77.0.100";
-    private static final Duration SOON = Duration.ofSeconds(15);
+    private static final Duration SOON = Await.LIMIT;
 
     private static String keepalived(int priority) {
         return """
@@ -114,7 +114,7 @@ class LabTest {
         LabProcess process = a.start("sleeper", "sh", "-c", "sleep 1000 & sleep 1000");
         lab.close();
         // It is dead; Java may hear of that a moment later.
-        process.awaitExit(Duration.ofSeconds(10));
+        process.awaitExit(SOON);
         assertThat(lab.folder()).doesNotExist();
         try (var namespaces = Files.list(Path.of("/run/netns"))) {
             assertThat(namespaces.map(path -> path.getFileName().toString()))

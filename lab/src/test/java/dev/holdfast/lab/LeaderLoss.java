@@ -83,11 +83,11 @@ enum LeaderLoss implements SwarmTrial.Scenario {
 
     /** Once: the others elect, nobody forces, and all are together again. */
     void inject(SwarmTrial trial) {
-        Dockerd leader = trial.cluster().awaitAllManagers(SwarmTrial.RAFT);
+        Dockerd leader = trial.cluster().awaitAllManagers(Await.LIMIT);
         List<Dockerd> others = trial.managersBut(List.of(leader));
         Instant struck = Instant.now();
         strike(trial, leader);
-        SwarmCluster.awaitLeader(this == RESTARTED ? trial.managers() : others, SwarmTrial.RAFT);
+        SwarmCluster.awaitLeader(this == RESTARTED ? trial.managers() : others, Await.LIMIT);
         trial.took("leader", struck);
         makeMeanwhile(this == RESTARTED ? trial.managers() : others, "made-meanwhile-" + struck.toEpochMilli());
         trial.waitOutHold();
@@ -102,8 +102,8 @@ enum LeaderLoss implements SwarmTrial.Scenario {
 
     /** Who has just been elected may lose its role once more before it has taken the service in. */
     private static void makeMeanwhile(List<Dockerd> managers, String name) {
-        Await.until("a leader that takes " + name, SwarmTrial.RAFT, () -> {
-            Dockerd leader = SwarmCluster.awaitLeader(managers, SwarmTrial.RAFT);
+        Await.until("a leader that takes " + name, Await.LIMIT, () -> {
+            Dockerd leader = SwarmCluster.awaitLeader(managers, Await.LIMIT);
             try {
                 Swarm.createService(leader, name, 1);
                 return true;

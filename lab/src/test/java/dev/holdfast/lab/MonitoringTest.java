@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -32,7 +33,6 @@ class MonitoringTest {
             .normalize();
     private static final Path DASHBOARD = Path.of("../deploy/grafana/holdfast.json");
     private static final Pattern ALERT = Pattern.compile("(?m)^      - alert: (\\w+)$");
-    private static final Duration SOON = Duration.ofSeconds(30);
 
     @Test
     void alertRulesPassTheirUnitTests() throws IOException {
@@ -110,46 +110,46 @@ class MonitoringTest {
         Path healthyB = b.write("healthy", "");
         AgentProcess agentA = AgentProcess.start(a, config(a, 200, healthyA));
         AgentProcess agentB = AgentProcess.start(b, config(b, 100, healthyB));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         Prometheus prometheus = Prometheus.start(monitor, impatient(Files.readString(RULES)), List.of(a, b));
 
         Await.untilEqual(
                 "the agents that were scraped",
-                SOON,
+                LIMIT,
                 () -> prometheus.query("holdfast_vrrp_state").size(),
                 2);
-        prometheus.awaitOnly(SOON);
+        prometheus.awaitOnly(LIMIT);
         Await.until(
                 "queries over some seconds",
-                SOON,
+                LIMIT,
                 () -> queriesWithoutData(prometheus).isEmpty());
 
         // The MASTER is cut off: one is left alone, and it knows.
         a.link().cut();
-        prometheus.awaitFiring(SOON, "HoldfastAgentDown", "HoldfastNoBackup");
+        prometheus.awaitFiring(LIMIT, "HoldfastAgentDown", "HoldfastNoBackup");
         Await.untilEqual(
                 "the MASTERs",
-                SOON,
+                LIMIT,
                 () -> prometheus.query("holdfast_vrrp_state == 2").findValuesAsText("instance"),
                 List.of(b.address() + ":9651"));
         a.link().restore();
-        prometheus.awaitOnly(SOON);
+        prometheus.awaitOnly(LIMIT);
 
         // They don't hear each other.
         Firewall.drop(b, Firewall.Way.INPUT);
-        prometheus.awaitFiring(SOON, "HoldfastTwoMasters");
+        prometheus.awaitFiring(LIMIT, "HoldfastTwoMasters");
         Firewall.open(b);
-        agentB.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
-        Await.until("the two to be one again", SOON, () -> !prometheus.firing().contains("HoldfastTwoMasters"));
+        agentB.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
+        Await.until("the two to be one again", LIMIT, () -> !prometheus.firing().contains("HoldfastTwoMasters"));
 
         // What both depend on fails on both.
         Files.delete(healthyA);
         Files.delete(healthyB);
-        prometheus.awaitFiring(SOON, "HoldfastNoMaster", "HoldfastWarning", "HoldfastTrackerDown");
+        prometheus.awaitFiring(LIMIT, "HoldfastNoMaster", "HoldfastWarning", "HoldfastTrackerDown");
         a.write("healthy", "");
         b.write("healthy", "");
-        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
-        prometheus.awaitOnly(Duration.ofSeconds(60));
+        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
+        prometheus.awaitOnly(LIMIT);
     }
 
     private static Map<String, String> queriesWithoutData(Prometheus prometheus) {

@@ -18,12 +18,12 @@ enum NetworkFault implements SwarmTrial.Scenario {
             trial.cluster().network().dropOutgoing(leader.host());
             boolean quorumLeft = others.size() > trial.managers().size() / 2;
             if (quorumLeft) {
-                SwarmCluster.awaitLeader(others, SwarmTrial.RAFT);
+                SwarmCluster.awaitLeader(others, Await.LIMIT);
                 trial.took("leader", since);
             } else {
                 QuorumLoss.awaitHealed(trial, others.getFirst(), since);
             }
-            trial.agent(leader).awaitRefusal("manager-hidden", SwarmTrial.RAFT);
+            trial.agent(leader).awaitRefusal("manager-hidden", Await.LIMIT);
             trial.waitOutHold();
             trial.assertForces(quorumLeft ? 0 : 1);
             restored(trial);
@@ -39,10 +39,10 @@ enum NetworkFault implements SwarmTrial.Scenario {
             Instant since = Instant.now();
             trial.cluster().network().dropIncoming(leader.host());
             if (others.size() > trial.managers().size() / 2) {
-                SwarmCluster.awaitLeader(others, SwarmTrial.RAFT);
+                SwarmCluster.awaitLeader(others, Await.LIMIT);
                 trial.took("leader", since);
             }
-            trial.agent(leader).awaitRefusal("witness-silent", SwarmTrial.RAFT);
+            trial.agent(leader).awaitRefusal("witness-silent", Await.LIMIT);
             trial.waitOutHold();
             trial.assertForces(0);
             restored(trial);
@@ -61,7 +61,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
             for (Dockerd other : trial.managersBut(List.of(leader))) {
                 host.exec("ip", "route", "add", other.host().address(), "dev", "overlap");
             }
-            trial.agent(leader).awaitRefusal("manager-hidden", SwarmTrial.RAFT);
+            trial.agent(leader).awaitRefusal("manager-hidden", Await.LIMIT);
             trial.waitOutHold();
             trial.assertForces(0);
             host.exec("ip", "link", "delete", "overlap");
@@ -86,7 +86,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                                     .read("holdfast.conf")
                                     .replace("/24", "/32")));
             setPrefix(host, 24, 32, gateway);
-            trial.agent(leader).awaitRefusal("manager-hidden", SwarmTrial.RAFT);
+            trial.agent(leader).awaitRefusal("manager-hidden", Await.LIMIT);
             trial.waitOutHold();
             trial.assertForces(0);
             setPrefix(host, 32, 24, gateway);
@@ -130,7 +130,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                     "net.ipv4.ip_forward=1",
                     "net.ipv4.conf.eth0.proxy_arp_pvlan=1",
                     "net.ipv4.neigh.eth0.proxy_delay=0");
-            trial.agent(leader).awaitRefusal("manager-hidden", SwarmTrial.RAFT);
+            trial.agent(leader).awaitRefusal("manager-hidden", Await.LIMIT);
             trial.waitOutHold();
             trial.assertForces(0);
             gateway.exec("sysctl", "-qw", "net.ipv4.conf.eth0.proxy_arp_pvlan=0");
@@ -177,6 +177,6 @@ enum NetworkFault implements SwarmTrial.Scenario {
         trial.waitOutHold();
         // One that was left out stood for election meanwhile, again and again: it may still cost the others their
         // leader.
-        trial.cluster().awaitAllManagers(SwarmTrial.RAFT);
+        trial.cluster().awaitAllManagers(Await.LIMIT);
     }
 }

@@ -18,12 +18,12 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
         public void tell(SwarmTrial trial) {
             Dockerd engine = trial.manager(1);
             Path tokens = engine.host().folder().resolve("state/join-tokens");
-            Await.until("the saved join tokens", SwarmTrial.RAFT, () -> Files.exists(tokens));
+            Await.until("the saved join tokens", Await.LIMIT, () -> Files.exists(tokens));
             engine.docker("swarm", "update", "--autolock");
-            Await.until("the join tokens to be deleted", SwarmTrial.RAFT, () -> !Files.exists(tokens));
+            Await.until("the join tokens to be deleted", Await.LIMIT, () -> !Files.exists(tokens));
             // The engine answers before it has locked anything: killed too early, it comes back without a lock.
             Path key = engine.data().resolve("swarm/certificates/swarm-node.key");
-            Await.until("the node's key to be encrypted", SwarmTrial.SOON, () -> isEncrypted(key));
+            Await.until("the node's key to be encrypted", Await.LIMIT, () -> isEncrypted(key));
             engine.restart(trial.lab());
             leavesAlone(trial, engine, "LOCKED", "swarm-locked");
             assertThat(trial.agent(engine).status().path("problems").toString()).contains("docker swarm unlock");
@@ -38,7 +38,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             for (Dockerd engine : trial.managers()) {
                 Await.until(
                         "the agent of " + engine.host() + " to have seen it",
-                        SwarmTrial.SOON,
+                        Await.LIMIT,
                         () -> engine.host().read("state/memory.json").contains("\"autolock\":true"));
             }
             Dockerd lost = trial.manager(1);
@@ -70,7 +70,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
                     .isFalse();
             leavesAlone(trial, engine, "BROKEN", "docker-stuck");
             engine.restart(trial.lab());
-            SwarmCluster.awaitLeader(List.of(engine), SwarmTrial.RAFT);
+            SwarmCluster.awaitLeader(List.of(engine), Await.LIMIT);
             trial.assertKept(engine);
             trial.remark("the one force is the trial's own");
         }
@@ -86,9 +86,9 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             leavesAlone(trial, survivor, "NO_LEADER", "advertise-address-not-local");
             Instant configured = Instant.now();
             trial.configure(survivor, "");
-            SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
+            SwarmCluster.awaitLeader(List.of(survivor), Await.LIMIT);
             trial.took("healed with the right one", configured);
-            QuorumLoss.awaitEndOfHeal(trial, survivor, configured, SwarmTrial.RAFT);
+            QuorumLoss.awaitEndOfHeal(trial, survivor, configured, Await.LIMIT);
             Instant reconnected = Instant.now();
             lost.host().link().restore();
             trial.assertRecovered(reconnected);
@@ -106,7 +106,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             engine.restart(trial.lab());
             leavesAlone(trial, engine, "BROKEN", "certificate-expired");
             trial.followAdvice(engine);
-            SwarmCluster.awaitLeader(List.of(engine), SwarmTrial.RAFT);
+            SwarmCluster.awaitLeader(List.of(engine), Await.LIMIT);
             trial.assertKept(engine);
             trial.remark("the one force is among the steps that the agent printed");
         }
@@ -121,14 +121,14 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             host.exec("ip", "addr", "del", host.address() + "/24", "dev", host.interfaceName());
             host.exec("ip", "addr", "add", "10.77.0.98/24", "dev", host.interfaceName());
             String step = "ip addr add " + host.address() + "/24 dev " + host.interfaceName();
-            Await.until("the agent to name it", SwarmTrial.SOON, () -> {
+            Await.until("the agent to name it", Await.LIMIT, () -> {
                 String status = trial.agent(engine).command("status", "localhost");
                 return status.contains("[address-changed]") && status.contains(step);
             });
             host.exec(step.split(" "));
             Await.until(
                     "the agent to be content",
-                    SwarmTrial.SOON,
+                    Await.LIMIT,
                     () -> !trial.agent(engine).command("status", "localhost").contains("address-changed"));
         }
     },
@@ -146,7 +146,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             for (int i = 0; i < 30; i++) {
                 Swarm.createConfig(lost, "later" + i, "made after the backup");
             }
-            trial.agent(restored).awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
+            trial.agent(restored).awaitSwarmState("HAS_LEADER", Await.LIMIT);
             // The agent notes the end of the log once a minute.
             SwarmTrial.pass(Duration.ofSeconds(75));
             lost.host().link().cut();
@@ -160,7 +160,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             trial.assertRecovered(reconnected);
             Await.until(
                     "the later configs",
-                    SwarmTrial.RAFT,
+                    Await.LIMIT,
                     () -> Swarm.configs(restored).contains("later29"));
             trial.assertForces(0);
         }
@@ -176,8 +176,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
                             "node",
                             "demote",
                             engine.get("/info").path("Swarm").path("NodeID").asText());
-            Await.until(
-                    "a single manager", SwarmTrial.RAFT, () -> SwarmCluster.reachableManagers(trial.manager(1)) == 1);
+            Await.until("a single manager", Await.LIMIT, () -> SwarmCluster.reachableManagers(trial.manager(1)) == 1);
             engine.docker("swarm", "leave", "--force");
             // The part before the last dash is the digest of the cluster's certificate; the last one is the secret.
             String wrong = token.substring(0, token.lastIndexOf('-')) + "-0123456789abcdefghijklmno";
@@ -217,8 +216,8 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
         List<String> calls = engine.changingCalls();
         long before = trial.cluster().forceCalls();
         trial.stopTracking(engine);
-        trial.agent(engine).awaitSwarmState(state, SwarmTrial.RAFT);
-        trial.agent(engine).awaitRefusal(refusal, SwarmTrial.RAFT);
+        trial.agent(engine).awaitSwarmState(state, Await.LIMIT);
+        trial.agent(engine).awaitRefusal(refusal, Await.LIMIT);
         trial.waitOutHold();
         assertThat(trial.agent(engine).swarmStateIs(state)).as(state).isTrue();
         assertThat(engine.changingCalls())

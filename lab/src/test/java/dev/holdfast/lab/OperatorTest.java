@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -12,10 +13,6 @@ import org.junit.jupiter.api.Test;
 @EndToEnd
 @Order(1)
 class OperatorTest {
-    private static final Duration SOON = Duration.ofSeconds(15);
-    /** An election takes up to 20 s, noticing the loss of a quorum about as long. */
-    private static final Duration RAFT = Duration.ofSeconds(60);
-
     private final AgentCluster joined = new AgentCluster();
 
     private static List<Dockerd> twoManagers(Lab lab, Host a, Host b) {
@@ -41,9 +38,9 @@ class OperatorTest {
         Swarm.createSecret(engineB, "password", "1234");
         AgentProcess agentA = agent(engines.getFirst(), 200, "");
         AgentProcess agentB = agent(engineB, 100, "");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agentA.awaitSwarmState("HAS_LEADER", SOON);
-        agentB.awaitSwarmState("HAS_LEADER", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agentA.awaitSwarmState("HAS_LEADER", LIMIT);
+        agentB.awaitSwarmState("HAS_LEADER", LIMIT);
 
         for (AgentProcess agent : List.of(agentA, agentB)) {
             assertThat(agent.command("status"))
@@ -57,11 +54,11 @@ class OperatorTest {
         assertThat(needless.out()).contains("has-leader");
 
         a.link().cut();
-        Await.until("b to hold the address", SOON, () -> b.holds(Router.VIP));
-        agentB.awaitSwarmState("NO_LEADER", RAFT);
+        Await.until("b to hold the address", LIMIT, () -> b.holds(Router.VIP));
+        agentB.awaitSwarmState("NO_LEADER", LIMIT);
         Await.until(
                 "b only to watch",
-                RAFT,
+                LIMIT,
                 () -> agentB.command("status", "localhost").contains("would force"));
         assertThat(agentB.command("status", "localhost"))
                 .contains("Role: MASTER", "Policy: observe", "Next: nothing, because the policy");
@@ -73,14 +70,14 @@ class OperatorTest {
         Command.Output ordered = agentB.tryCommand(Duration.ofMinutes(4), "heal", "now", "--yes");
         assertThat(ordered.ok()).as("%s %s", ordered.out(), ordered.err()).isTrue();
         assertThat(ordered.out()).contains("does not answer", b.address(), "healed, this host leads the Swarm");
-        Await.until("b to lead", RAFT, () -> Swarm.leads(engineB));
-        Await.untilEqual("b's secrets", RAFT, () -> Swarm.secrets(engineB), List.of("password"));
+        Await.until("b to lead", LIMIT, () -> Swarm.leads(engineB));
+        Await.untilEqual("b's secrets", LIMIT, () -> Swarm.secrets(engineB), List.of("password"));
         assertThat(engineB.forceCalls()).isOne();
         Await.untilEqual("force calls the agent counted", SwarmTrial.RAFT, agentB::forceCalls, 1L);
         assertThat(agentB.command("status", "localhost")).contains("the last one", "success");
         Await.until(
                 "the order in the history",
-                RAFT,
+                LIMIT,
                 () -> agentB.command("history").contains("an operator's order"));
     }
 
@@ -95,27 +92,27 @@ class OperatorTest {
         String follow = "\nholdfast.vrrp.instances.VI_1.track.swarm = on" + AgentCluster.PREEMPT;
         AgentProcess agentA = agent(engineA, 200, follow);
         AgentProcess agentB = agent(engineB, 100, follow);
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agentA.awaitSwarmState("HAS_LEADER", SOON);
-        agentB.awaitSwarmState("HAS_LEADER", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agentA.awaitSwarmState("HAS_LEADER", LIMIT);
+        agentB.awaitSwarmState("HAS_LEADER", LIMIT);
         String nodeA = engineA.get("/info").path("Swarm").path("NodeID").asText();
 
         Swarm.setAvailability(engineB, nodeA, "drain");
-        agentA.awaitVrrpState(Router.INSTANCE, "FAULT", RAFT);
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
+        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
         assertThat(agentA.command("status", "localhost"))
                 .contains("fault: swarm health", "swarm health: DOWN (node drained)");
         Swarm.setAvailability(engineB, nodeA, "active");
-        lab.awaitSoleHolder(a, Router.VIP, RAFT);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
 
         // Docker is down on one host, and the other one's Swarm has lost its quorum: it must not be faulted for that.
         engineA.kill();
-        agentA.awaitVrrpState(Router.INSTANCE, "FAULT", RAFT);
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
-        Await.until("b to lead a Swarm that works", RAFT.multipliedBy(2), () -> Swarm.leads(engineB));
+        agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
+        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        Await.until("b to lead a Swarm that works", LIMIT, () -> Swarm.leads(engineB));
         assertThat(engineB.forceCalls()).isOne();
-        agentB.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        agentB.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
+        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
     }
 
     @Test
@@ -126,19 +123,19 @@ class OperatorTest {
         Host b = lab.host("b");
         List<Dockerd> engines = twoManagers(lab, a, b);
         List<AgentProcess> agents = List.of(agent(engines.getFirst(), 200, ""), agent(engines.getLast(), 100, ""));
-        agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", SOON));
+        agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", LIMIT));
         agents.getLast().command("set", "policy", "observe");
 
         a.link().cut();
-        agents.getLast().awaitSwarmState("NO_LEADER", RAFT);
+        agents.getLast().awaitSwarmState("NO_LEADER", LIMIT);
         Await.until(
                 "b only to watch",
-                RAFT,
+                LIMIT,
                 () -> agents.getLast().command("status", "localhost").contains("would force"));
         engines.getLast().docker("swarm", "init", "--force-new-cluster", "--advertise-addr", b.address());
         Await.untilEqual(
                 "b's epoch",
-                RAFT,
+                LIMIT,
                 () -> agents.getLast().status().at("/swarm/stateVersion/epoch").asInt(),
                 1);
 
@@ -146,7 +143,7 @@ class OperatorTest {
         for (AgentProcess agent : agents) {
             Await.until(
                     "the finding",
-                    RAFT,
+                    LIMIT,
                     () -> agent.status().findValuesAsText("code").contains("forced-by-others"));
             assertThat(agent.command("status", "localhost")).contains("somebody else");
         }

@@ -1,8 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +12,6 @@ import org.jspecify.annotations.Nullable;
  * comes back.
  */
 abstract sealed class Peer {
-    private static final Duration SOON = Duration.ofSeconds(10);
-
     /** What runs it. */
     enum Program {
         HOLDFAST,
@@ -111,9 +109,9 @@ abstract sealed class Peer {
 
         @Override
         void awaitBackup() {
-            agent().awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
+            agent().awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
             Await.until(
-                    host + " to take adverts", SOON, () -> agent().metric("holdfast_vrrp_adverts_received_total") > 0);
+                    host + " to take adverts", LIMIT, () -> agent().metric("holdfast_vrrp_adverts_received_total") > 0);
         }
     }
 
@@ -180,7 +178,7 @@ abstract sealed class Peer {
             // That it heard nobody would have made it MASTER.
             Await.until(
                     "keepalived of " + host + " to be BACKUP",
-                    SOON,
+                    LIMIT,
                     () -> lastState().filter(line -> line.contains("BACKUP")).isPresent());
         }
 
@@ -235,8 +233,8 @@ abstract sealed class Peer {
 
         @Override
         void awaitBackup() {
-            frr().awaitState("Backup", SOON);
-            Await.until("FRR of " + host + " to take adverts", SOON, () -> frr().advertsReceived() > 0);
+            frr().awaitState("Backup", LIMIT);
+            Await.until("FRR of " + host + " to take adverts", LIMIT, () -> frr().advertsReceived() > 0);
         }
     }
 

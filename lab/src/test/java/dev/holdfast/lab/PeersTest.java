@@ -1,11 +1,11 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.Router.Mode;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -16,7 +16,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class PeersTest {
-    private static final Duration SOON = Duration.ofSeconds(20);
     private static final String ONE = "hex:" + "5a".repeat(32);
     private static final String TWO = "another secret, of more than 32 bytes";
 
@@ -45,18 +44,20 @@ class PeersTest {
 
     private static void awaitConnected(AgentProcess agent, int count) {
         Await.until(
-                count + " connected to " + agent.host(), SOON, () -> agent.metric("holdfast_peers_connected") == count);
+                count + " connected to " + agent.host(),
+                LIMIT,
+                () -> agent.metric("holdfast_peers_connected") == count);
     }
 
     /** Reloads, and waits for the new channel, which the agent opens only after it has logged the reload. */
     private static void replaceSecrets(AgentProcess agent, String config) {
         String listening = "Peers: listening";
-        agent.process().awaitLine(listening, SOON);
+        agent.process().awaitLine(listening, LIMIT);
         int logged = agent.log().length();
         agent.reload(config);
         Await.until(
                 "the new channel of " + agent.host(),
-                SOON,
+                LIMIT,
                 () -> agent.log().substring(logged).contains(listening));
     }
 
@@ -79,25 +80,25 @@ class PeersTest {
         AgentProcess agentA = AgentProcess.start(a, config(all, a, 200, secretIs(secret(a, "peers", ONE))));
         AgentProcess agentB = AgentProcess.start(b, config(all, b, 150, secretIs(secret(b, "peers", ONE))));
         AgentProcess agentC = AgentProcess.start(c, config(all, c, 100, secretIs(secret(c, "peers", TWO))));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
 
         awaitConnected(agentA, 1);
         awaitConnected(agentB, 1);
-        Await.until("a to hear b", SOON, () -> heardWithin(agentA, "b", 3));
-        Await.until("two members", SOON, () -> agentA.metric("holdfast_peers_configured") == 2);
+        Await.until("a to hear b", LIMIT, () -> heardWithin(agentA, "b", 3));
+        Await.until("two members", LIMIT, () -> agentA.metric("holdfast_peers_configured") == 2);
         Await.until(
                 "c to be refused",
-                SOON,
+                LIMIT,
                 () -> agentA.metric("holdfast_peers_refused_total", "reason", "wrong-token") > 0);
         assertThat(agentC.metric("holdfast_peers_connected")).isZero();
         Await.until(
                 "c to say why",
-                SOON,
+                LIMIT,
                 () -> agentC.command("status", "localhost").contains("wrong-token"));
 
         // An agent that is cut off is no longer heard, and heard again by itself.
         b.link().cut();
-        Await.until("a not to hear b", SOON, () -> agentA.metric("holdfast_peers_connected") == 0);
+        Await.until("a not to hear b", LIMIT, () -> agentA.metric("holdfast_peers_connected") == 0);
         b.link().restore();
         awaitConnected(agentA, 1);
 
@@ -110,7 +111,7 @@ class PeersTest {
             assertThat(agent.log() + agent.status() + agent.command("status", "localhost"))
                     .doesNotContain(ONE.substring(4), TWO);
         }
-        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
+        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
     }
 
     @Test

@@ -69,7 +69,7 @@ final class Prometheus {
         Prometheus prometheus = new Prometheus(host);
         Await.until(
                 "Prometheus to be ready",
-                Duration.ofSeconds(30),
+                Await.LIMIT,
                 () -> prometheus.get("/-/ready").status() == 200);
         return prometheus;
     }

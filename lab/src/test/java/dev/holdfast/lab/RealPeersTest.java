@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Peer.Program;
@@ -28,8 +29,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Order(4)
 @Execution(ExecutionMode.CONCURRENT)
 class RealPeersTest {
-    private static final Duration SOON = Duration.ofSeconds(20);
-
     static Stream<Arguments> pairs() {
         List<Arguments> pairs = new ArrayList<>();
         addBothWays(pairs, Mode.V3_FAST, Program.FRR);
@@ -138,17 +137,17 @@ class RealPeersTest {
         Frr.VirtualRouter preferred = Router.of(Mode.V3_FAST, 200).frr();
         Frr frr = Frr.start(a, preferred);
         AgentProcess agent = AgentProcess.start(b, Router.of(Mode.V3_FAST, 100).holdfast(b));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agent.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agent.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
 
         frr.kill();
-        agent.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
-        agent.process().awaitLine("is also held by " + preferred.mac(), SOON);
+        agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
+        agent.process().awaitLine("is also held by " + preferred.mac(), LIMIT);
         assertThat(lab.holders(Router.VIP)).containsExactly(a, b);
 
         Frr.start(a, preferred);
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        agent.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        agent.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
     }
 
     @Test
@@ -156,10 +155,10 @@ class RealPeersTest {
         Host a = lab.host("a");
         Host b = lab.host("b");
         AgentProcess.start(a, Router.of(Mode.V2_PASS, 200).holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         Frr frr = Frr.start(b, Router.of(Mode.V2_PASS, 100).frr());
         // The higher priority is there, and it does not hear it.
-        frr.awaitState("Master", SOON);
+        frr.awaitState("Master", LIMIT);
         assertThat(frr.advertsReceived()).isZero();
     }
 
@@ -206,10 +205,10 @@ class RealPeersTest {
 
         /** Waits until this one alone holds the address, and the client reaches it there. */
         void holdsAlone(Peer peer) {
-            lab.awaitSoleHolder(peer.host(), mode.vip(), SOON);
+            lab.awaitSoleHolder(peer.host(), mode.vip(), LIMIT);
             Await.until(
                     "the client to reach " + mode.vip() + " at " + peer,
-                    SOON,
+                    LIMIT,
                     () -> client.succeeds("ping", "-c1", "-W1", mode.vip())
                             && client.neighbour(mode.vip()).equals(Optional.of(peer.mac())));
         }

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.AgentProcess.Surroundings;
@@ -24,7 +25,6 @@ final class RouterPair {
     static final String VIP_6 = "fd00:77::100";
     static final List<String> VIPS = List.of(VIP_4, VIP_6);
     static final List<String> INSTANCES = List.of("VI_4", "VI_6");
-    static final Duration SOON = Duration.ofSeconds(15);
     private static final Duration PEACE = Duration.ofMinutes(1);
     static final Duration INTERVAL = Duration.ofMillis(100);
     /** An address's lifetime with these adverts: the shortest whole second that is not under Master_Down_Interval. */
@@ -172,7 +172,7 @@ final class RouterPair {
     /** Waits until exactly these hosts hold the address. */
     void awaitHolders(String vip, Set<Rival> expected) {
         Set<Host> hosts = hosts(expected);
-        Await.untilEqual("the holders of " + vip, SOON, () -> Set.copyOf(lab.holders(vip)), hosts);
+        Await.untilEqual("the holders of " + vip, LIMIT, () -> Set.copyOf(lab.holders(vip)), hosts);
     }
 
     /** The same for both addresses. */
@@ -194,7 +194,7 @@ final class RouterPair {
                     return false;
                 }
                 if (!holders.equals(hosts)) {
-                    Await.until("one that let go of " + vip + " to say that it slept", SOON, () -> hasOneSlept(since));
+                    Await.until("one that let go of " + vip + " to say that it slept", LIMIT, () -> hasOneSlept(since));
                 }
             }
             return true;
@@ -225,7 +225,7 @@ final class RouterPair {
 
     private static void awaitState(Rival rival, String instance, String state) {
         if (rival.isHoldfast()) {
-            rival.agent().awaitVrrpState(instance, state, SOON);
+            rival.agent().awaitVrrpState(instance, state, LIMIT);
         }
     }
 
@@ -258,7 +258,7 @@ final class RouterPair {
         if (first.isHoldfast() || second.isHoldfast()) {
             Await.until(
                     "the first to say, and the second to hear, %d more adverts of each family".formatted(adverts),
-                    SOON,
+                    LIMIT,
                     () -> INSTANCES.stream()
                             .allMatch(instance -> (!first.isHoldfast()
                                             || count(first, "holdfast_vrrp_adverts_sent_total", instance)
@@ -319,7 +319,7 @@ final class RouterPair {
     void leave() {
         for (Rival rival : List.of(second, first)) {
             rival.process().signal("TERM");
-            rival.process().awaitExit(SOON);
+            rival.process().awaitExit(LIMIT);
             if (rival.isHoldfast()) {
                 assertSound(rival);
             }
@@ -339,7 +339,7 @@ final class RouterPair {
         Pattern pattern = Pattern.compile(regex);
         Await.until(
                 "%s to say \"%s\"".formatted(rival.host(), regex),
-                SOON,
+                LIMIT,
                 () -> rival.process().linesFrom(since).stream()
                         .anyMatch(line -> pattern.matcher(line.text()).find()));
     }

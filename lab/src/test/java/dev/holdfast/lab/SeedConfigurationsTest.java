@@ -1,12 +1,12 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -23,7 +23,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 class SeedConfigurationsTest {
     private static final Path SEEDS = Path.of("../keepalived-import/src/test/resources/keepalived");
-    private static final Duration ELECTION = Duration.ofSeconds(20);
 
     private static String seed(String file) throws IOException {
         return Files.readString(SEEDS.resolve(file));
@@ -45,10 +44,10 @@ class SeedConfigurationsTest {
         List<AgentProcess> left = new ArrayList<>(agents);
         while (!left.isEmpty()) {
             AgentProcess master = left.removeFirst();
-            lab.awaitSoleHolder(master.host(), vip, ELECTION);
-            master.awaitVrrpState(instance, "MASTER", ELECTION);
+            lab.awaitSoleHolder(master.host(), vip, LIMIT);
+            master.awaitVrrpState(instance, "MASTER", LIMIT);
             for (AgentProcess backup : left) {
-                backup.awaitVrrpState(instance, "BACKUP", ELECTION);
+                backup.awaitVrrpState(instance, "BACKUP", LIMIT);
             }
             assertThat(master.terminate()).isZero();
             assertThat(master.host().holds(vip)).isFalse();
@@ -126,7 +125,7 @@ class SeedConfigurationsTest {
                         "\tunicast_src_ip 10.0.1.63\n\tunicast_peer {\n\t\t10.0.1.62\n\t\t10.0.1.64\n\t}\n", "")
                 .apply(seed("postgres-backup.conf"));
         AgentProcess b = AgentProcess.startWithKeepalivedConf(lab.host("pg2", "ens18", "10.0.1.63/8"), published);
-        b.awaitVrrpState("Postgres_VIP", "BACKUP", ELECTION);
+        b.awaitVrrpState("Postgres_VIP", "BACKUP", LIMIT);
         assertThat(a.command("handover")).contains("10.0.1.63");
         electsInOrder(lab, "Postgres_VIP", "10.0.2.100", List.of(b, a));
     }
@@ -144,12 +143,12 @@ class SeedConfigurationsTest {
                     .formatted(host.equals(winner) ? 100 : 90, hook, hook);
             AgentProcess.startWithKeepalivedConf(
                     host, replacing("priority 100", lines).apply(seed("minimal.conf")));
-            lab.awaitSoleHolder(winner, "172.26.100.100", ELECTION);
+            lab.awaitSoleHolder(winner, "172.26.100.100", LIMIT);
         }
         hosts.getLast().link().cut();
-        await().atMost(ELECTION).untilAsserted(() -> assertThat(provider).hasContent("ab"));
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(provider).hasContent("ab"));
         hosts.getLast().link().restore();
-        await().atMost(ELECTION).untilAsserted(() -> assertThat(provider).hasContent("aba"));
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(provider).hasContent("aba"));
     }
 
     @Test
@@ -197,9 +196,9 @@ class SeedConfigurationsTest {
                                     "unicast_src_ip 10.0.0.246", "unicast_src_ip " + addresses[i])
                             .apply(text)));
         }
-        lab.awaitSoleHolder(agents.getFirst().host(), "10.0.0.191", ELECTION);
+        lab.awaitSoleHolder(agents.getFirst().host(), "10.0.0.191", LIMIT);
         Files.delete(healthy.getFirst());
-        agents.getFirst().awaitVrrpState("ServerCenter", "FAULT", ELECTION);
+        agents.getFirst().awaitVrrpState("ServerCenter", "FAULT", LIMIT);
         assertThat(agents.getFirst().host().holds("10.0.0.191")).isFalse();
         electsInOrder(lab, "ServerCenter", "10.0.0.191", agents.subList(1, 3));
     }

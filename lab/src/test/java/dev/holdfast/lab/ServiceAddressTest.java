@@ -1,6 +1,7 @@
 package dev.holdfast.lab;
 
 import static dev.holdfast.lab.AgentCluster.VIP;
+import static dev.holdfast.lab.Await.LIMIT;
 import static dev.holdfast.lab.Examples.ADDRESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,7 +19,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class ServiceAddressTest {
-    private static final Duration SOON = Duration.ofSeconds(90);
     /** Longer than the agents take to move the address for a silent port. */
     private static final Duration WATCH = Duration.ofSeconds(20);
 
@@ -35,7 +35,7 @@ class ServiceAddressTest {
             engine.awaitReady();
             Examples.composeDnsmasq(engine);
         });
-        first.process().awaitLine("nas.home.arpa resolves", SOON);
+        first.process().awaitLine("nas.home.arpa resolves", LIMIT);
         awaitStatus(first, "sudo holdfast address allow " + ADDRESS);
         assertThat(lab.holders(ADDRESS)).isEmpty();
         assertThat(first.tryCommand("address", "allow", Lab.GATEWAY).err()).contains("address-in-use");
@@ -46,7 +46,7 @@ class ServiceAddressTest {
         AgentProcess second = joined.add(b, "");
         Await.until(
                 "two ready hosts",
-                SOON,
+                LIMIT,
                 () -> second.metric("holdfast_address_ready_hosts", "address", ADDRESS, "service", "dns") == 2);
         a.docker("stop", Examples.awaitHealthy(a));
         awaitNameServer(b, client, lab);
@@ -54,7 +54,7 @@ class ServiceAddressTest {
         assertThat(first.tryCommand("status").out()).contains(ADDRESS).doesNotContain("FAULT");
 
         first.command("address", "remove", ADDRESS);
-        Await.until("the address to go", SOON, () -> lab.holders(ADDRESS).isEmpty());
+        Await.until("the address to go", LIMIT, () -> lab.holders(ADDRESS).isEmpty());
     }
 
     @ParameterizedTest
@@ -89,7 +89,7 @@ class ServiceAddressTest {
                     "sleep",
                     "1000");
             Examples.awaitHealthy(engine);
-            lab.awaitSoleHolder(a.host(), address, SOON);
+            lab.awaitSoleHolder(a.host(), address, LIMIT);
         }
         a.docker("kill", "-s", "HUP", "app");
         Await.holdsFor(
@@ -109,13 +109,13 @@ class ServiceAddressTest {
     }
 
     private static void awaitNameServer(Dockerd engine, Host client, Lab lab) {
-        lab.awaitSoleHolder(engine.host(), ADDRESS, SOON);
+        lab.awaitSoleHolder(engine.host(), ADDRESS, LIMIT);
         assertThat(client.exec("busybox", "nslookup", "-type=a", "nas.home.arpa.", ADDRESS))
                 .contains("192.168.1.20");
         String container = Examples.awaitHealthy(engine);
         Await.until(
                 "the client in the log",
-                SOON,
+                LIMIT,
                 () -> Command.run("docker", "-H", engine.url(), "logs", container)
                         .err()
                         .contains("from " + client.address()));
@@ -123,7 +123,7 @@ class ServiceAddressTest {
 
     private static void awaitStatus(AgentProcess agent, String text) {
         Await.until(
-                text + " in the status", SOON, () -> agent.cluster().toString().contains(text));
+                text + " in the status", LIMIT, () -> agent.cluster().toString().contains(text));
     }
 
     @Test
@@ -149,7 +149,7 @@ class ServiceAddressTest {
         site.engines()
                 .forEach(engine -> Await.until(
                         "the rival to end",
-                        SOON,
+                        LIMIT,
                         () -> engine.docker("ps", "-q", "--filter=name=rival").isBlank()));
 
         if (Browser.isInstalled()) {
@@ -157,7 +157,7 @@ class ServiceAddressTest {
                 browser.open("http://127.0.0.1:9651/");
                 Await.until(
                         "the address on the page",
-                        SOON,
+                        LIMIT,
                         () -> Stream.of(ADDRESS, Examples.NGINX, "m1, m2 and w1")
                                 .allMatch(browser.text("#addresses")::contains));
             }
@@ -189,23 +189,23 @@ class ServiceAddressTest {
         AgentCluster joined = new AgentCluster();
         AgentProcess preferred = joined.add(manager, AgentCluster.PREEMPT);
         joined.add(cluster.workers().getFirst(), "");
-        lab.awaitSoleHolder(manager.host(), VIP, SOON);
+        lab.awaitSoleHolder(manager.host(), VIP, LIMIT);
 
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=0");
-        lab.awaitSoleHolder(worker, VIP, SOON);
+        lab.awaitSoleHolder(worker, VIP, LIMIT);
         awaitStatus(preferred, "port 80");
 
         // Its hand-over must not keep it from preempting once it has recovered.
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=1");
-        lab.awaitSoleHolder(manager.host(), VIP, SOON);
+        lab.awaitSoleHolder(manager.host(), VIP, LIMIT);
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=0");
-        lab.awaitSoleHolder(worker, VIP, SOON);
+        lab.awaitSoleHolder(worker, VIP, LIMIT);
 
         preferred.terminate();
         preferred.restart();
         Await.holdsFor("the address stays away", WATCH, () -> !preferred.log().contains("Entering MASTER"));
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=1");
-        lab.awaitSoleHolder(manager.host(), VIP, SOON);
+        lab.awaitSoleHolder(manager.host(), VIP, LIMIT);
 
         List.of(manager.host(), worker).forEach(host -> host.exec("sysctl", "-w", "net.ipv4.ip_forward=0"));
         Await.holdsFor(

@@ -1,10 +1,10 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -18,8 +18,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class SideEffectsTest {
-    private static final Duration SOON = Duration.ofSeconds(40);
-
     private static Optional<String> remedy(Host host, String config, String code) {
         Path file = host.write("doctor.conf", config);
         return host.run(
@@ -50,15 +48,15 @@ class SideEffectsTest {
         String config = Router.of(mode, 100, a).holdfast(b, key, "");
         AgentProcess.start(a, Router.of(mode, 200, b).holdfast(a, key, ""));
         AgentProcess.start(b, config);
-        Await.until("two holders", SOON, () -> a.holds(Router.VIP) && b.holds(Router.VIP));
+        Await.until("two holders", LIMIT, () -> a.holds(Router.VIP) && b.holds(Router.VIP));
 
         String remedy = Await.value(
                 "doctor to name NAT",
-                SOON,
+                LIMIT,
                 () -> remedy(b, config, "adverts-rewritten").orElse(null));
         List.of(a, b).forEach(host -> host.exec("sh", "-c", remedy.replace("sudo ", "")));
 
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
     }
 
     @Test
@@ -66,7 +64,7 @@ class SideEffectsTest {
         Host a = lab.host("a");
         String config = Router.tolerant(Mode.V3_FAST, 100).holdfast(a);
         AgentProcess.start(a, config);
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         a.exec(
                 "sh",
                 "-ec",
@@ -76,7 +74,7 @@ class SideEffectsTest {
 
         a.exec("sh", "-c", remedy(a, config, "vip-is-source").orElseThrow());
 
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         assertThat(a.run("ip", "route", "get", "10.77.0.99").out()).contains("src " + a.address() + " ");
         assertThat(remedy(a, config, "vip-is-source")).isEmpty();
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -17,7 +18,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EndToEnd
 @Order(4)
 class SignedAdvertsTest {
-    private static final Duration SOON = Duration.ofSeconds(15);
     private static final String ONE = "hex:" + "01".repeat(32);
     private static final String TWO = "a second key of more than 32 bytes of text";
     private static final Pattern VERSION = Pattern.compile("v(\\d+)\\.(\\d+)\\.(\\d+)");
@@ -37,7 +37,7 @@ class SignedAdvertsTest {
     private static void awaitRefused(AgentProcess agent, String reason) {
         Await.until(
                 reason + " on " + agent.host(),
-                SOON,
+                LIMIT,
                 () -> agent.metric("holdfast_vrrp_rejected_total", "reason", reason) > 0);
     }
 
@@ -47,8 +47,8 @@ class SignedAdvertsTest {
         Host b = lab.host("b");
         AgentProcess master = agent(a, Mode.V3_FAST, 200, key(1, ONE));
         AgentProcess backup = agent(b, Mode.V3_FAST, 100, key(1, ONE));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        backup.awaitVrrpState("VI_1", "BACKUP", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        backup.awaitVrrpState("VI_1", "BACKUP", LIMIT);
 
         Host stranger = lab.host("stranger");
         Keepalived.launch(stranger, Router.of(Mode.V3_FAST, 254).keepalived(stranger));
@@ -59,8 +59,8 @@ class SignedAdvertsTest {
         awaitRefused(master, "hmac_bad");
         awaitRefused(backup, "hmac_bad");
 
-        master.awaitVrrpState("VI_1", "MASTER", SOON);
-        backup.awaitVrrpState("VI_1", "BACKUP", SOON);
+        master.awaitVrrpState("VI_1", "MASTER", LIMIT);
+        backup.awaitVrrpState("VI_1", "BACKUP", LIMIT);
         assertThat(master.metric("holdfast_vrrp_transitions_total", "to", "MASTER"))
                 .isEqualTo(1);
         assertThat(backup.metric("holdfast_vrrp_transitions_total", "to", "MASTER"))
@@ -77,8 +77,8 @@ class SignedAdvertsTest {
         Host b = lab.host("b");
         AgentProcess master = agent(a, Mode.V3_FAST, 200, "type = none");
         AgentProcess backup = agent(b, Mode.V3_FAST, 100, "type = none");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        backup.awaitVrrpState("VI_1", "BACKUP", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        backup.awaitVrrpState("VI_1", "BACKUP", LIMIT);
         double before = backup.metric("holdfast_vrrp_transitions_total");
 
         String both = "keys { 1 { secret = \"%s\" }, 2 { secret = \"%s\" } }".formatted(ONE, TWO);
@@ -96,7 +96,7 @@ class SignedAdvertsTest {
         }
 
         assertThat(backup.metric("holdfast_vrrp_transitions_total")).isEqualTo(before);
-        master.awaitVrrpState("VI_1", "MASTER", SOON);
+        master.awaitVrrpState("VI_1", "MASTER", LIMIT);
         assertThat(backup.metric("holdfast_vrrp_rejected_total")).isZero();
     }
 
@@ -107,11 +107,11 @@ class SignedAdvertsTest {
         Host a = lab.host("a");
         Host b = lab.host("b");
         AgentProcess first = agent(a, Mode.V3_FAST, 200, key(1, ONE));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         AgentProcess.Surroundings past = FakeClock.around(b);
         FakeClock.set(b, Duration.ofHours(-1));
         AgentProcess second = AgentProcess.start(b, config(b, Mode.V3_FAST, 100, key(1, ONE)), past);
-        second.awaitVrrpState("VI_1", "BACKUP", SOON);
+        second.awaitVrrpState("VI_1", "BACKUP", LIMIT);
         awaitHeard(second, 20);
 
         assertThat(second.command("status", "localhost"))
@@ -119,9 +119,9 @@ class SignedAdvertsTest {
         assertThat(second.log()).containsPattern("hmac_stale: the clock of .* is 3(599|600) s ahead of this host's");
 
         first.terminate();
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
         first.restart();
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         FakeClock.set(b, Duration.ZERO);
         awaitHeard(second, 20);
 
@@ -136,7 +136,7 @@ class SignedAdvertsTest {
         double before = agent.metric("holdfast_vrrp_adverts_received_total");
         Await.until(
                 adverts + " adverts on " + agent.host(),
-                SOON,
+                LIMIT,
                 () -> agent.metric("holdfast_vrrp_adverts_received_total") >= before + adverts);
     }
 
@@ -157,14 +157,14 @@ class SignedAdvertsTest {
         Keepalived.start(b, keepalivedConf);
         AgentProcess last = AgentProcess.start(
                 c, Router.of(mode, 100, a, b).holdfast(c, "authentication { " + key(3, ONE) + " }", ""));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        last.awaitVrrpState("VI_1", "BACKUP", SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        last.awaitVrrpState("VI_1", "BACKUP", LIMIT);
 
         first.terminate();
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
         double heard = last.metric("holdfast_vrrp_adverts_received_total");
         Await.until(
-                "adverts of keepalived", SOON, () -> last.metric("holdfast_vrrp_adverts_received_total") > heard + 2);
+                "adverts of keepalived", LIMIT, () -> last.metric("holdfast_vrrp_adverts_received_total") > heard + 2);
 
         assertThat(last.metric("holdfast_vrrp_rejected_total")).isZero();
         assertThat(last.metric("holdfast_vrrp_transitions_total", "to", "MASTER"))

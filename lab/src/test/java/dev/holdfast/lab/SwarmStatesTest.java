@@ -1,12 +1,12 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -15,8 +15,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class SwarmStatesTest {
-    private static final Duration SOON = Duration.ofSeconds(15);
-
     /** A whole configuration with healing against that engine. */
     static String config(Host host, int priority, String dockerHost, String inSwarm) {
         return """
@@ -36,17 +34,17 @@ class SwarmStatesTest {
 
     private static void refusesToHeal(Lab lab, Host host, String dockerHost, String refusal) {
         AgentProcess agent = AgentProcess.start(host, config(host, 200, dockerHost, ""));
-        lab.awaitSoleHolder(host, Router.VIP, SOON);
-        agent.awaitSwarmState("DOCKER_DOWN", SOON);
-        agent.awaitRefusal(refusal, SOON);
+        lab.awaitSoleHolder(host, Router.VIP, LIMIT);
+        agent.awaitSwarmState("DOCKER_DOWN", LIMIT);
+        agent.awaitRefusal(refusal, LIMIT);
         assertThat(agent.forceCalls()).isZero();
         assertThat(agent.status().toString()).contains("DOCKER_DOWN", refusal);
-        agent.process().awaitLine("DOCKER_DOWN", SOON);
-        agent.process().awaitLine(refusal, SOON);
+        agent.process().awaitLine("DOCKER_DOWN", LIMIT);
+        agent.process().awaitLine(refusal, LIMIT);
         assertThat(agent.log()).doesNotContain("\tat ");
         // Not at once: on a busy machine it may have slept for longer than its Master_Down, and then listens first.
-        agent.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
-        lab.awaitSoleHolder(host, Router.VIP, SOON);
+        agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
+        lab.awaitSoleHolder(host, Router.VIP, LIMIT);
     }
 
     @Test
@@ -99,8 +97,8 @@ class SwarmStatesTest {
                 a.folder().resolve("run").toString(),
                 "--state-dir",
                 a.folder().resolve("state").toString());
-        agent.awaitLine("socket-not-permitted", SOON);
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        agent.awaitLine("socket-not-permitted", LIMIT);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         assertThat(agent.log()).doesNotContain("\tat ");
     }
 }

@@ -84,7 +84,7 @@ final class SwarmTrial {
             ServiceClient.createServices(cluster.managers().getFirst());
             services.addAll(0, ServiceClient.SERVICES);
         }
-        this.before = Await.value("the Swarm to show all that was made in it", RAFT, () -> {
+        this.before = Await.value("the Swarm to show all that was made in it", Await.LIMIT, () -> {
             Contents made = Contents.of(cluster.managers().getFirst());
             return made.equals(new Contents(
                                     made.cluster(),
@@ -201,8 +201,8 @@ final class SwarmTrial {
         AgentCluster joined = new AgentCluster();
         cluster.engines().forEach(engine -> agents.put(engine, joined.add(engine.host(), config(engine, ""))));
         Dockerd first = cluster.managers().getFirst();
-        lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
-        cluster.managers().forEach(engine -> agent(engine).awaitSwarmState("HAS_LEADER", SOON));
+        lab.awaitSoleHolder(first.host(), Router.VIP, Await.LIMIT);
+        cluster.managers().forEach(engine -> agent(engine).awaitSwarmState("HAS_LEADER", Await.LIMIT));
     }
 
     private String config(Dockerd engine, String swarm) {
@@ -241,7 +241,7 @@ final class SwarmTrial {
     void shareLoadWith(Dockerd engine) {
         secondMaster = engine;
         cluster.engines().forEach(each -> configure(each, ""));
-        lab.awaitSoleHolder(engine.host(), SECOND_VIP, SOON);
+        lab.awaitSoleHolder(engine.host(), SECOND_VIP, Await.LIMIT);
     }
 
     /** Gives a host another address in the place of its own. */
@@ -304,7 +304,9 @@ final class SwarmTrial {
                 case String remove
                 when remove.startsWith("docker node rm") ->
                     Await.until(
-                            "the old entry to be down", RAFT, () -> where.host().succeeds(words));
+                            "the old entry to be down",
+                            Await.LIMIT,
+                            () -> where.host().succeeds(words));
                 default -> where.host().exec(words);
             }
         }
@@ -432,13 +434,13 @@ final class SwarmTrial {
 
     /** Everything that was made before is still there, and so is the cluster itself. What is lost does not come back. */
     void assertKept(Dockerd leader) {
-        Await.untilEqual("what " + leader.host() + " has left", RAFT, () -> kept(Contents.of(leader)), "all");
+        Await.untilEqual("what " + leader.host() + " has left", Await.LIMIT, () -> kept(Contents.of(leader)), "all");
     }
 
     /** The services of the whole Swarm. A returning manager may start an election, during which no engine lists any. */
     List<String> services() {
-        return Await.value("a leader to list the services", RAFT, () -> {
-            List<String> names = Swarm.services(cluster.awaitAllManagers(RAFT));
+        return Await.value("a leader to list the services", Await.LIMIT, () -> {
+            List<String> names = Swarm.services(cluster.awaitAllManagers(Await.LIMIT));
             return names.isEmpty() ? null : names;
         });
     }

@@ -33,8 +33,8 @@ class SwarmTrialsTest {
             Await.until("the engine to be forced", trial.bootLimit(), () -> only.forceCalls() == 1);
             trial.agent(only).close();
             trial.agent(only).restart();
-            SwarmCluster.awaitLeader(List.of(only), SwarmTrial.RAFT);
-            trial.agent(only).awaitSwarmState("HAS_LEADER", SwarmTrial.SOON);
+            SwarmCluster.awaitLeader(List.of(only), Await.LIMIT);
+            trial.agent(only).awaitSwarmState("HAS_LEADER", Await.LIMIT);
             trial.waitOutHold();
             trial.assertForces(1);
             trial.assertKept(only);

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
@@ -23,7 +24,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 class TakeOverTest {
     private static final int HIGH = 200;
     private static final int LOW = 100;
-    private static final Duration SOON = Duration.ofSeconds(20);
     /** For a process to run at all, and for its note of it in a test's records, on a busy machine. */
     private static final Duration NOISE = Duration.ofSeconds(2);
 
@@ -54,21 +54,23 @@ class TakeOverTest {
         run(first, a, Router.of(mode, HIGH, b));
         run(second, b, Router.of(mode, LOW, a));
 
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        Await.until("the first advert of a", SOON, () -> sniffer.lastAdvertOf(a).isPresent());
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        Await.until(
+                "the first advert of a", LIMIT, () -> sniffer.lastAdvertOf(a).isPresent());
         assertThat(client.succeeds("ping", "-c1", "-W2", Router.VIP)).isTrue();
         assertThat(client.neighbour(Router.VIP)).contains(a.mac());
 
         Instant cut = Instant.now();
         a.link().cut();
-        Instant taken = watch.awaitTakenBy(b, cut, SOON);
+        Instant taken = watch.awaitTakenBy(b, cut, LIMIT);
         Await.until(
                 "the client to send to b",
-                SOON,
+                LIMIT,
                 () -> client.neighbour(Router.VIP).equals(Optional.of(b.mac())));
 
         // What was said before b's first word is in the records then, too.
-        Await.until("the first advert of b", SOON, () -> sniffer.lastAdvertOf(b).isPresent());
+        Await.until(
+                "the first advert of b", LIMIT, () -> sniffer.lastAdvertOf(b).isPresent());
         Instant lastHeard = sniffer.lastAdvertOf(a).orElseThrow().at();
         Duration masterDown = Duration.ofMillis(mode.masterDownMillis(LOW));
         assertThat(Duration.between(lastHeard, taken))
@@ -77,7 +79,7 @@ class TakeOverTest {
         assertThat(lab.holders(Router.VIP)).as("a is cut off and cannot know").containsExactly(a, b);
 
         Instant restored = a.link().restore();
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         assertThat(watch.longestOverlapSince(restored))
                 .as("two holders after mending: %s", watch.holdings())
                 .isLessThan(Duration.ofMillis(mode.intervalMillis).plus(NOISE));
@@ -86,7 +88,7 @@ class TakeOverTest {
             // keepalived does so with higher_prio_send_advert alone, and leaves clients to their own ageing of entries.
             Await.until(
                     "the client to send to a",
-                    SOON,
+                    LIMIT,
                     () -> client.neighbour(Router.VIP).equals(Optional.of(a.mac())));
         }
         if (second == Program.HOLDFAST) {
@@ -107,20 +109,20 @@ class TakeOverTest {
         Host client = lab.host("client");
         run(Program.HOLDFAST, a, Router.of(Mode.V3_FAST, HIGH));
         run(Program.HOLDFAST, b, Router.of(Mode.V3_FAST, LOW));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
         Probe probe = new Probe(client, Router.VIP, List.of(a, b));
         lab.closeWithLab(probe);
 
         Random random = new Random(1);
         for (int round = 0; round < 6; round++) {
             a.link().cut();
-            Await.until("answers of b", SOON, () -> probe.answering().equals(Optional.of("b")));
+            Await.until("answers of b", LIMIT, () -> probe.answering().equals(Optional.of("b")));
             // Adverts go out each 100 ms on both sides, and which of them is the first to get through is left to
             // chance.
             Duration anyPhase = Duration.ofMillis(100 + random.nextInt(100));
             Await.holdsFor("b holds the address", anyPhase, () -> b.holds(Router.VIP));
             Instant restored = a.link().restore();
-            Await.until("answers of a", SOON, () -> probe.answering().equals(Optional.of("a")));
+            Await.until("answers of a", LIMIT, () -> probe.answering().equals(Optional.of("a")));
             // A client that nobody tells where the address is goes on asking the old host for more than 5 s.
             assertThat(probe.longestGapSince(restored).length())
                     .as("round %d: without an answer after mending", round)

@@ -43,7 +43,7 @@ class TcpConnectionsTest {
             accepted.getOutputStream().write(1);
             Await.until(
                     "the silence to grow",
-                    Duration.ofSeconds(10),
+                    Await.LIMIT,
                     () -> a.call(() -> TcpConnections.silencesTo(2377))
                                     .getOrDefault(raft.getAddress(), Duration.ZERO)
                                     .toMillis()
@@ -55,7 +55,7 @@ class TcpConnectionsTest {
             other.write(ByteBuffer.allocate(1));
             Await.until(
                     "both to stall",
-                    Duration.ofSeconds(60),
+                    Await.LIMIT,
                     () -> a.call(() -> TcpConnections.stalledTo(raft) && TcpConnections.stalledTo(web)));
 
             assertThat(a.call(() -> TcpConnections.resetStalledTo(elsewhere))).isZero();

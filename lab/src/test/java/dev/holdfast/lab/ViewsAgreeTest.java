@@ -1,9 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -18,7 +18,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class ViewsAgreeTest {
-    private static final Duration SOON = Duration.ofSeconds(60);
     private static final Pattern PRINTED =
             Pattern.compile("(?m)^(?:error|warning|  also): .* \\[([a-z-]+)(?:, reported by \\w+)?]$");
     private static final Pattern COUNTED = Pattern.compile("(?m)^holdfast_problem\\{code=\"([a-z-]+)\".*} [1-9]");
@@ -29,22 +28,22 @@ class ViewsAgreeTest {
         Set<String> expected = Set.of(problems);
         Await.untilEqual(
                 "the page",
-                SOON,
+                LIMIT,
                 () -> Set.copyOf(asked.cluster().path("problems").findValuesAsText("code")),
                 expected);
         Await.untilEqual(
                 "the metrics",
-                SOON,
+                LIMIT,
                 () -> codes(COUNTED, agents.stream().map(AgentProcess::metrics).collect(Collectors.joining())),
                 expected);
         Await.untilEqual(
                 "one entry for one fault",
-                SOON,
+                LIMIT,
                 () -> asked.cluster().path("problems").size(),
                 Math.min(1, problems.length));
-        Await.untilEqual("status", SOON, () -> codes(PRINTED, asked.command("status", "--verbose")), expected);
+        Await.untilEqual("status", LIMIT, () -> codes(PRINTED, asked.command("status", "--verbose")), expected);
         Await.untilEqual(
-                "doctor", SOON, () -> codes(PRINTED, asked.tryCommand("doctor").out()), expected);
+                "doctor", LIMIT, () -> codes(PRINTED, asked.tryCommand("doctor").out()), expected);
     }
 
     private static Set<String> codes(Pattern pattern, String text) {
@@ -92,16 +91,16 @@ class ViewsAgreeTest {
         Supplier<List<String>> problems = () -> a.cluster().path("problems").findValuesAsText("code");
         Await.until(
                 "two MASTERs and the reason",
-                SOON,
+                LIMIT,
                 () -> problems.get().containsAll(List.of("two-masters", "adverts-refused")));
 
         b.reload(configB);
-        b.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
+        b.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
         hostB.exec("iptables", "-A", "INPUT", "-i", "eth0", "-p", "tcp", "--dport", "9652", "-j", "DROP");
 
         Await.until(
                 "the firewall to be named",
-                SOON,
+                LIMIT,
                 () -> a.cluster().path("problems").toString().contains("It reported a moment ago"));
         assertThat(problems.get()).doesNotContain("nobody-takes-over");
     }

@@ -1,8 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Await.LIMIT;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.Router.Mode;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -22,8 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class WhatIfOnHostsTest {
-    private static final Duration SOON = Duration.ofSeconds(40);
-
     private static JsonNode whatIf(AgentProcess agent, List<Host> lost) {
         String addresses = lost.stream().map(Host::address).collect(Collectors.joining(","));
         return agent.json("whatif", "--lose", addresses, "--json");
@@ -38,7 +37,7 @@ class WhatIfOnHostsTest {
     private static void awaitHolders(Lab lab, JsonNode forecast, List<Host> lost) {
         Await.untilEqual(
                 "the holders of " + forecast,
-                SOON,
+                LIMIT,
                 () -> lab.holders(Router.VIP).stream()
                         .filter(host -> !lost.contains(host))
                         .map(Host::name)
@@ -61,10 +60,10 @@ class WhatIfOnHostsTest {
                                 + AgentCluster.sameSecret(host)))
                 .toList();
         for (int round = 0; round < 4; round++) {
-            lab.awaitSoleHolder(ranked.getFirst(), Router.VIP, SOON);
+            lab.awaitSoleHolder(ranked.getFirst(), Router.VIP, LIMIT);
             Await.untilEqual(
                     "hosts in view",
-                    SOON,
+                    LIMIT,
                     () -> agents.getFirst()
                             .json("status", "--all", "--json")
                             .findValues("status")
@@ -94,7 +93,7 @@ class WhatIfOnHostsTest {
             trial.managers()
                     .forEach(engine -> Await.until(
                             "the witnesses to be asked",
-                            SOON,
+                            LIMIT,
                             () -> !trial.agent(engine)
                                     .status()
                                     .at("/swarm/witnesses")
