@@ -17,10 +17,10 @@ COPY swarm-core/pom.xml swarm-core/
 COPY swarm-heal/pom.xml swarm-heal/
 COPY vrrp-core/pom.xml vrrp-core/
 COPY vrrp-engine/pom.xml vrrp-engine/
-RUN ./mvnw --batch-mode --quiet -pl agent -am -Dquick dependency:go-offline
+RUN ./mvnw --batch-mode --quiet -pl agent -am dependency:go-offline
 
 COPY . .
-RUN ./mvnw --batch-mode --quiet -pl agent -am -Dquick -Dmaven.test.skip package
+RUN ./mvnw --batch-mode --quiet -pl agent -am -Dmaven.test.skip package
 
 FROM ${BASE_IMAGE}
 # Hooks and track scripts often use curl.

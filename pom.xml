@@ -59,14 +59,14 @@
     <slf4j.version>2.0.20</slf4j.version>
     <typesafe-config.version>1.4.10</typesafe-config.version>
 
-    <!-- Tags of tests that don't run. Those tagged e2e need root: see the profile. ./dev soak runs the others. -->
-    <holdfast.tests.left-out>e2e,soak,attack</holdfast.tests.left-out>
+    <!-- Tags of tests that don't run. The profiles add slow and e2e, and ./dev soak runs the others. -->
+    <holdfast.tests.left-out>slow,e2e,soak,attack</holdfast.tests.left-out>
     <holdfast.tests.jvms>2</holdfast.tests.jvms>
     <holdfast.tests.options>-XX:+UseSerialGC -Xmn128m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</holdfast.tests.options>
     <!-- The agent's own compiler. The optimizing one costs more than it saves, except in modules with long simulations. -->
     <holdfast.tests.compiler>-XX:TieredStopAtLevel=1</holdfast.tests.compiler>
-    <!-- Classes that were not analysed get their own folder, or a later verify would find nothing to compile. -->
-    <holdfast.classes>quick-classes</holdfast.classes>
+    <!-- Tests provoke warnings and stack traces. What a class prints goes to target/surefire-reports/CLASS-output.txt. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- JaCoCo puts its agent here. -->
     <argLine/>
     <!-- Replaying a corpus needs no instrumentation; ./dev soak switches it on. -->
@@ -279,7 +279,6 @@
   </dependencies>
 
   <build>
-    <outputDirectory>${project.build.directory}/${holdfast.classes}</outputDirectory>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -296,6 +295,10 @@
           <configuration>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
+            <compilerArgs>
+              <!-- A toolchain's compiler is a process of its own, and needs the same options as Maven's. -->
+              <arg>-J-XX:VMOptionsFile=${maven.multiModuleProjectDirectory}/.mvn/jvm.config</arg>
+            </compilerArgs>
           </configuration>
         </plugin>
         <plugin>
@@ -399,10 +402,6 @@
               </goals>
               <configuration>
                 <rules>
-                  <requireJavaVersion>
-                    <version>[25,)</version>
-                    <message>Holdfast needs a JDK 25, but Maven runs on ${java.version}. Use ./mvnw: it finds one, or says how to install it.</message>
-                  </requireJavaVersion>
                   <requireMavenVersion>
                     <version>3.6.3</version>
                   </requireMavenVersion>
@@ -422,45 +421,25 @@
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
       </plugin>
+      <!--
+        Static analysis compiles the sources a second time, so that test and package need not wait for it.
+        The goal is testCompile for both, because compile would replace the module's artifact.
+      -->
       <plugin>
-        <groupId>org.jacoco</groupId>
-        <artifactId>jacoco-maven-plugin</artifactId>
-        <version>0.8.16</version>
-        <configuration>
-          <includes>
-            <include>dev/holdfast/**</include>
-          </includes>
-        </configuration>
+        <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
+            <id>analyse-main</id>
+            <phase>verify</phase>
             <goals>
-              <goal>prepare-agent</goal>
-              <goal>report</goal>
+              <goal>testCompile</goal>
             </goals>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
-
-  <profiles>
-    <!-- Error Prone and NullAway, unless -Dquick is given. -->
-    <profile>
-      <id>analysis</id>
-      <activation>
-        <property>
-          <name>!quick</name>
-        </property>
-      </activation>
-      <properties>
-        <holdfast.classes>classes</holdfast.classes>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <compilerArgs>
+              <compileSourceRoots>
+                <root>${project.build.sourceDirectory}</root>
+              </compileSourceRoots>
+              <outputDirectory>${project.build.directory}/analysis/main</outputDirectory>
+              <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-Xlint:all,-processing,-serial,-restricted,-classfile</arg>
@@ -480,17 +459,79 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
+          </execution>
+          <execution>
+            <id>analyse-tests</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>testCompile</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/analysis/tests</outputDirectory>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xlint:all,-processing,-serial,-restricted,-classfile</arg>
+                <arg>-Werror</arg>
+                <arg>-Xplugin:ErrorProne</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+
+  <profiles>
+    <!-- Where Maven runs on an older Java, an installed JDK 25 compiles, runs the tests and makes the runtime image. -->
+    <profile>
+      <id>toolchain</id>
+      <activation>
+        <jdk>(,25)</jdk>
+      </activation>
+      <properties>
+        <!-- The formatter parses with the Java that runs Maven. -->
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <plugins>
+          <!-- Says how to install a JDK 25. It does not fail, because the next plugin looks in more places. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
             <executions>
               <execution>
-                <id>default-testCompile</id>
+                <id>jdk-advice</id>
+                <inherited>false</inherited>
+                <phase>validate</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
                 <configuration>
-                  <compilerArgs combine.self="override">
-                    <arg>-XDcompilePolicy=simple</arg>
-                    <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-Xlint:all,-processing,-serial,-restricted,-classfile</arg>
-                    <arg>-Werror</arg>
-                    <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF</arg>
-                  </compilerArgs>
+                  <executable>sh</executable>
+                  <commandlineArgs>-c ".mvn/find-jdk >/dev/null || true"</commandlineArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- Its goal synchronizes its one cache, but is not marked thread-safe. .mvn/jvm.config turns that warning off. -->
+          <plugin>
+            <artifactId>maven-toolchains-plugin</artifactId>
+            <version>3.3.0</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>select-jdk-toolchain</goal>
+                </goals>
+                <configuration>
+                  <version>[25,)</version>
                 </configuration>
               </execution>
             </executions>
@@ -498,12 +539,40 @@
         </plugins>
       </build>
     </profile>
-    <!-- Adds the tests that need root and real peers, which ./dev test installs. Coverage would distort their timing. -->
+    <!-- All tests that need no root, and what they cover. -->
+    <profile>
+      <id>coverage</id>
+      <properties>
+        <holdfast.tests.left-out>e2e,soak,attack</holdfast.tests.left-out>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.16</version>
+            <configuration>
+              <includes>
+                <include>dev/holdfast/**</include>
+              </includes>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                  <goal>report</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Also the tests that need root and real peers, which ./dev test installs. Coverage would distort their timing. -->
     <profile>
       <id>e2e</id>
       <properties>
         <holdfast.tests.left-out>soak,attack</holdfast.tests.left-out>
-        <jacoco.skip>true</jacoco.skip>
       </properties>
     </profile>
   </profiles>

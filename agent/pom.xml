@@ -209,6 +209,8 @@
                 <JAVA_HOME>${java.home}</JAVA_HOME>
                 <OUTPUT_TIMESTAMP>${project.build.outputTimestamp}</OUTPUT_TIMESTAMP>
               </environmentVariables>
+              <!-- A toolchain replaces the JAVA_HOME above. -->
+              <toolchainJavaHomeEnvName>JAVA_HOME</toolchainJavaHomeEnvName>
             </configuration>
           </execution>
         </executions>

@@ -61,6 +61,11 @@ soak() {
   soak_report
 }
 
+# One module at a time, because soaks measure time. The summary is made from what the tests print.
+soak_maven() {
+  maven --threads 1 -Dmaven.test.redirectTestOutputToFile=false "$@"
+}
+
 positive() {
   case $2 in
     '' | *[!0-9]* | 0*)
@@ -96,7 +101,7 @@ soak_fuzz() {
     mkdir -p "$corpus"
     log=$soak_logs/${class##*.}.$method.log
     status=0
-    JAZZER_FUZZ=1 maven -q -pl "$module" -am test -Dtest="$class#$method" -Dsurefire.failIfNoSpecifiedTests=false \
+    JAZZER_FUZZ=1 soak_maven -q -pl "$module" -am test -Dtest="$class#$method" -Dsurefire.failIfNoSpecifiedTests=false \
       -Djazzer.hooks=true -Djazzer.max_duration="${seconds}s" -Djunit.jupiter.execution.timeout.mode=disabled \
       >"$log" 2>&1 || status=$?
     runs=$(sed -n 's/^Done \([0-9]*\) runs.*/\1/p' "$log")
@@ -121,7 +126,7 @@ soak_schedules() {
     log=$soak_logs/simulation.$module.$seed.log
     status=0
     started=$SECONDS
-    maven -q -pl "$module" -am test -Dtest="$tests" -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.simulation.seed="$seed" \
+    soak_maven -q -pl "$module" -am test -Dtest="$tests" -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.simulation.seed="$seed" \
       -Dholdfast.simulation.schedules="$count" -Djunit.jupiter.execution.parallel.enabled=true -Djdk.virtualThreadScheduler.parallelism=1 \
       >"$log" 2>&1 || status=$?
     if [ $status -ne 0 ]; then
@@ -153,7 +158,7 @@ soak_faults() {
     log=$soak_logs/faults.$rounds.log
     status=0
     find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
-    maven test -Dgroups='soak & !swarm-matrix & !week' "$soak_parallelism" -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
+    soak_maven test -Dgroups='soak & !swarm-matrix & !week' "$soak_parallelism" -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
     ran=$(count_tests)
     [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged soak?"; }
     if [ $status -ne 0 ]; then
@@ -176,7 +181,7 @@ soak_attack() {
   printf '| %s | %s | %s | %s | %s | %s | %s |\n| --- | --: | --: | --: | --: | --: | --: |\n' \
     attack 'longest gap between adverts' memory processors 'slowest `/healthz`' 'lines of log' 'another agent is back after' >"$table"
   # One after the other, for what is measured is time.
-  maven test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" \
+  soak_maven test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" \
     -Djunit.jupiter.execution.parallel.enabled=false -Dholdfast.attack.seconds=$seconds -Dholdfast.attack.table="$table" >"$log" 2>&1 || status=$?
   ran=$(count_tests)
   [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged attack?"; }
@@ -198,7 +203,7 @@ soak_swarm() {
   grep -q '^postponed ' "$progress" || sed -i '/^failed /d' "$progress"
   sed -i '/^postponed /d' "$progress"
   say "dev: the table so far is in ${table#"$root"/}.md; to start over, remove ${progress#"$root"/}"
-  maven test -pl lab -am -Dgroups=swarm-matrix "$soak_parallelism" -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" \
+  soak_maven test -pl lab -am -Dgroups=swarm-matrix "$soak_parallelism" -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" \
     -Dholdfast.swarm.matrix="$table" -Dholdfast.engine.root="$engine_root" \
     ${minutes:+"-Dholdfast.swarm.deadline=$(($(date +%s) + minutes * 60))"} >"$log" 2>&1 || status=$?
   for result in passed failed postponed; do counts+=", $(grep -c "^$result " "$progress" || true) $result"; done
@@ -213,7 +218,7 @@ soak_week() {
   build
   say "dev: a week passes in a quarter of an hour; its log is ${log#"$root"/}"
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
-  maven test -pl lab -am -Dtest=WeekSoakTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
+  soak_maven test -pl lab -am -Dtest=WeekSoakTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
     -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
   grep '^week: ' "$log" || status=1
   soak_note $status "week: $(count_tests)" "$log" "./dev soak week"
@@ -314,7 +319,7 @@ soak_release() {
   soak_note $status "a whole release: $(tail -n 1 "$log")" "$log" "./dev soak release"
   [ $status -eq 0 ] || return 0
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
-  maven test -pl lab -am -Dtest=ReleaseTest,ContainerTest,DebianPackageTest,SwitchFromKeepalivedTest,TutorialTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
+  soak_maven test -pl lab -am -Dtest=ReleaseTest,ContainerTest,DebianPackageTest,SwitchFromKeepalivedTest,TutorialTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
     -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
   soak_note $status "release: $(count_tests)" "$log" "./dev soak release"
 }

@@ -31,15 +31,20 @@ class PipeTest {
                 System.getProperty("java.class.path"),
                 Main.class.getName()));
         line.addAll(List.of(arguments));
-        return new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT);
+        return new ProcessBuilder(line);
     }
 
     /** Runs the pipeline, asserts the last command's exit code, and returns its output. */
     private static String runPipeline(int expectedExitCode, ProcessBuilder... commands)
             throws IOException, InterruptedException {
-        Process last = ProcessBuilder.startPipeline(List.of(commands)).getLast();
+        List<Process> pipeline = ProcessBuilder.startPipeline(List.of(commands));
+        Process last = pipeline.getLast();
         String output = new String(last.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(last.waitFor(60, TimeUnit.SECONDS)).isTrue();
+        // An inherited stream would bypass the capture of this test's output.
+        for (Process process : pipeline) {
+            process.getErrorStream().transferTo(System.err);
+        }
         assertThat(last.exitValue()).as(output).isEqualTo(expectedExitCode);
         return output;
     }
