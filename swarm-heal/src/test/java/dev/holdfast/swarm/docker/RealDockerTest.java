@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the Docker gateways against real daemons in two network namespaces that are joined by a veth pair. The tests
  * require root and {@code dockerd}.
  */
+@Tag("e2e")
 @Timeout(240)
 class RealDockerTest {
 

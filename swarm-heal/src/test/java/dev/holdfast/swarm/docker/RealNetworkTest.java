@@ -11,6 +11,7 @@ import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import java.net.InetAddress;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
  * is connected. Besides ANSWERED and SILENT, it can be ELSEWHERE (reached over another interface than the
  * Swarm's), ABSENT (there is no default gateway) or SELF (its address belongs to this host).
  */
+@Tag("e2e")
 @Timeout(60)
 class RealNetworkTest {
 

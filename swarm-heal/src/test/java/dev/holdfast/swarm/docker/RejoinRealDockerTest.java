@@ -68,6 +68,7 @@ import org.junit.jupiter.api.io.TempDir;
  * host 2 is disconnected while host 1 forces, and the agent of host 2 must then leave and join again. The tests require
  * root and {@code dockerd}.
  */
+@Tag("e2e")
 @Timeout(600)
 class RejoinRealDockerTest {
 

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * that the agents must prevent. The scenarios are either random, or read from the resource directory
  * {@code scenarios} in the {@link ScenarioFormat}.
  */
+@Tag("slow")
 class SwarmSimulationTest {
     private static final int DEFAULT_SCENARIO_COUNT = 50;
     private static final long FIRST_SEED = Long.getLong("holdfast.simulation.seed", 1);

@@ -16,12 +16,14 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Two or three hosts on two links, a virtual router on each link and both in one group, while links are cut, hosts fail and
  * restart: on each host the two never differ, and after the trouble one host holds both.
  */
+@Tag("slow")
 class SyncGroupSimulationTest {
     private static final long INTERVAL = 1_000_000_000L;
     private static final int LINKS = 2;

@@ -14,10 +14,12 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A datagram arrives when the kernel takes it in, and not when the event loop gets round to it. */
+@Tag("e2e")
 class ArrivalTest {
     private static final int LOOPBACK = 1;
     private static final int TRIES = 50;

@@ -17,10 +17,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Hand-overs between engines on hosts in network namespaces; the addresses as the kernel has them. */
+@Tag("e2e")
 @Timeout(120)
 class HandOverOnHostsTest {
     private static final String VIP = "10.77.0.100";

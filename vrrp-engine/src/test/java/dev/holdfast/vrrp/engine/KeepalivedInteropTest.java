@@ -18,6 +18,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The engine beside a real keepalived, in both roles. Ours is host 11, keepalived's host 12. */
+@Tag("e2e")
 @Timeout(120)
 class KeepalivedInteropTest {
     private static final Path KEEPALIVED = Path.of("/usr/sbin/keepalived");

@@ -18,11 +18,13 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A sync group here, on host 11, and the same one in a real keepalived, on host 12. */
+@Tag("e2e")
 @Timeout(120)
 class KeepalivedSyncGroupTest {
     private static final Path KEEPALIVED = Path.of("/usr/sbin/keepalived");

@@ -8,11 +8,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What somebody sees who starts it without the rights: a JVM of its own with a capability taken away. */
+@Tag("e2e")
 @Timeout(60)
 class MissingRightsTest {
     /** Starts an engine and prints how that went. */

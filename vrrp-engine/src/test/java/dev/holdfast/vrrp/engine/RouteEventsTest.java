@@ -15,10 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What the kernel tells of addresses and links, and what is made of it. */
+@Tag("e2e")
 @Timeout(60)
 class RouteEventsTest {
     private static final IpAddress VIP = IpAddress.parse("10.77.0.100");

@@ -16,10 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** In a flood the kernel drops what is for virtual routers of others or comes from some senders, and nothing else. */
+@Tag("e2e")
 class RouterFilterTest {
     private static final int LOOPBACK = 1;
     private static final int MESSAGE_LENGTH = 8;

@@ -8,8 +8,10 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /** Two engines, on hosts 11 and 12 of a {@link TestNet} that may have more hosts; what each tells is remembered. */
+@Tag("e2e")
 abstract class TwoEngines {
     static final Duration TENTH = Duration.ofMillis(100);
 

@@ -9,6 +9,7 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <p>To be independent of the order of the tests, this test runs them again by reflection. A new class with {@link
  * ClusterTest} methods must be added to {@link #replayClusterTests}.
  */
+@Tag("slow")
 class ForceCoverageTest {
     @Test
     void coversEveryConditionAndReason() throws ReflectiveOperationException {

@@ -25,6 +25,7 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,6 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
  * {@code HOLD} (30 s) has passed. Times in plain seconds are generous bounds unless a comment explains them.
  */
+@Tag("slow")
 class HealerSelectionTest {
     /** A Raft index above 10, the index with which all hosts start. */
     private static final long NEWER_INDEX = 50;

@@ -18,6 +18,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
  * {@code HOLD} (30 s) has passed. Times in plain seconds are generous bounds unless a comment explains them.
  */
+@Tag("slow")
 class RaftStateIsNewestTest {
     /** A Raft index above 10, the index with which all hosts start. */
     private static final long NEWER_INDEX = 50;
