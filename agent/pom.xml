@@ -169,6 +169,7 @@
           </execution>
         </executions>
       </plugin>
+      <!-- Its validator warns about keywords in CycloneDX's own schema. .mvn/jvm.config turns that off. -->
       <plugin>
         <groupId>org.cyclonedx</groupId>
         <artifactId>cyclonedx-maven-plugin</artifactId>
