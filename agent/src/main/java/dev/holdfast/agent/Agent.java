@@ -202,7 +202,7 @@ public final class Agent {
         this.stateDir = stateDir;
         // The components depend on each other in cycles. Lambdas and method references break the cycles, because they
         // read a field only when called. For the same reason, "() -> this.config" follows reloads.
-        this.firewallProbes = new FirewallProbes(() -> this.config, swarmPolls::latest);
+        this.firewallProbes = new FirewallProbes(() -> this.config, swarmPolls::latest, this::overlayPort);
         this.history = new HistoryRecorder(stateDir, () -> this.config.node(), this::otherAgents, scheduler);
         this.alerts = new Alerts(history, scheduler);
         this.statusService =
@@ -222,7 +222,8 @@ public final class Agent {
                 new HealEventForwarder(swarmPolls, this::onAddressesAssessed, this::onActionEnded),
                 timers::recordDockerRequest,
                 this::otherAgents,
-                this::competingMasters);
+                this::competingMasters,
+                (agent, address) -> firewallProbes.measureOverlay(agent, address, otherAgents()));
         this.cluster = new ClusterVrrpBridge(
                 engine, config, () -> Path.of(configStatus.file()), swarm::healer, serviceAddresses, stateDir);
         this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::handlePeerRequest, cluster);
@@ -709,6 +710,10 @@ public final class Agent {
         }
         swarm.healer().ifPresent(Reconciler::wake);
         stateMayHaveChanged();
+    }
+
+    private Optional<Integer> overlayPort() {
+        return swarm.healer().flatMap(healer -> healer.world().addressTracking().overlayPort());
     }
 
     /** Updates the addresses that follow Swarm services, and publishes the healer's report to the other agents. */

@@ -283,7 +283,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     private void adviseOnSwarm() {
-        output.err().print(TextFormat.findings(HostSurvey.findDataAtRisk(dockerHost())));
+        output.err().print(TextFormat.findings(HostSurvey.inspectSwarm(dockerHost())));
         output.err().print(TextFormat.findings(HostSurvey.suggestSnapshotInterval(dockerHost())));
     }
 

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.plan.Operation;
 import java.io.IOException;
 import java.util.List;
@@ -23,6 +24,20 @@ public interface HostGateway {
     /** Resets the stalled connections to the manager, and no others. */
     @Mutating
     ApiReply<String> resetStalledConnections(Endpoint manager);
+
+    /**
+     * Returns whether connections to a published port of this host end at the socket with which Docker reserves it.
+     *
+     * @param inMesh whether the port is in the ingress mesh, and not in host mode
+     */
+    default boolean endsAtPlaceholder(Endpoint local, boolean inMesh) {
+        return false;
+    }
+
+    /** Exchanges test packets of the overlay networks with another agent, at its address in the Swarm. */
+    default OverlayOutcome probeOverlay(String agent, String address) {
+        return OverlayOutcome.UNTESTED;
+    }
 
     /** Returns the names of the network interfaces that are down, by interface index. */
     Map<Integer, String> listDownLinks();

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -69,6 +70,11 @@ public interface ServiceGateway {
      * network.
      */
     ApiReply<Set<String>> listGossipPeers();
+
+    /** Lists the settings of the overlay networks. Requires a leader. */
+    default ApiReply<List<OverlayNetwork>> listOverlayNetworks() {
+        return new ApiReply.Ok<>(List.of());
+    }
 
     /** Lists this node's overlay load balancers. Requires a leader. */
     ApiReply<List<LoadBalancer>> listLoadBalancers(Optional<String> nodeAddress);

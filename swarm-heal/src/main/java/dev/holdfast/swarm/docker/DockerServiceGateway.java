@@ -23,6 +23,7 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -117,6 +118,11 @@ public final class DockerServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<List<LoadBalancer>> listLoadBalancers(Optional<String> nodeAddress) {
         return OverlayNetworks.listLoadBalancers(api, nodeAddress);
+    }
+
+    @Override
+    public ApiReply<List<OverlayNetwork>> listOverlayNetworks() {
+        return OverlayNetworks.list(api);
     }
 
     @Override

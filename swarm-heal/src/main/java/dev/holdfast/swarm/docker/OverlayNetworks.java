@@ -9,6 +9,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.OverlayNetwork;
+import dev.holdfast.swarm.core.cluster.Subnet;
 import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +20,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Reads this node's overlay load balancers and gossip peers from {@code docker network inspect}. It uses plain
+ * Reads the overlay networks, with this node's load balancers and gossip peers, from {@code docker network inspect}. It uses plain
  * JSON, because docker-java's {@code Network} has neither.
  */
 final class OverlayNetworks {
@@ -26,7 +28,22 @@ final class OverlayNetworks {
     /** The networks on which a service has a virtual IP. */
     private record ServiceNetworks(String serviceId, List<String> networkIds) {}
 
+    private static final String PATH = "/networks" + DockerApi.filter("driver", "overlay");
+
     private OverlayNetworks() {}
+
+    static ApiReply<List<OverlayNetwork>> list(DockerApi api) {
+        return api.list(
+                PATH,
+                JsonNode.class,
+                network -> new OverlayNetwork(
+                        text(text(network, "Name")),
+                        network.path("Ingress").asBoolean(),
+                        network.path("IPAM").findValuesAsText("Subnet").stream()
+                                .flatMap(cidr -> Subnet.parse(cidr).stream())
+                                .toList(),
+                        network.path("Options").has("com.docker.network.driver.mtu")));
+    }
 
     static ApiReply<List<LoadBalancer>> listLoadBalancers(DockerApi api, Optional<String> nodeAddress) {
         return api.list("/services", ServiceModel.class, OverlayNetworks::toServiceNetworks)
@@ -53,8 +70,7 @@ final class OverlayNetworks {
 
     /** Inspects each matching overlay network, because the network list lacks the node-local details. */
     private static ApiReply<List<JsonNode>> inspect(DockerApi api, Predicate<JsonNode> filter) {
-        String path = "/networks" + DockerApi.filter("driver", "overlay");
-        return api.list(path, ObjectNode.class, network -> network.retain("Id", "Name", "Ingress"))
+        return api.list(PATH, ObjectNode.class, network -> network.retain("Id", "Name", "Ingress"))
                 .flatMap(summaries ->
                         inspectEach(api, summaries.stream().filter(filter).toList()));
     }

@@ -9,6 +9,8 @@ import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.peer.AddressReport;
@@ -49,6 +51,8 @@ public final class EnumDefaults extends SimpleModule {
             AddressReport.ElectionRole.OUT,
             AddressReport.Kind.CONFIGURED,
             Claimant.State.STARTING,
+            PortOutcome.SILENT,
+            OverlayOutcome.UNTESTED,
             // The one stage that works beside both others.
             MemberList.Signing.STARTED,
             // The object's content counts as a secret.

@@ -1,11 +1,12 @@
 package dev.holdfast.swarm.host;
 
+import dev.holdfast.swarm.core.cluster.Subnet;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
-import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -20,6 +21,11 @@ public interface LocalAddresses {
 
     /** Returns the current addresses of all interfaces, or an empty set if they cannot be read. */
     Set<InetAddress> current();
+
+    /** Returns the networks of all interfaces, each with this host's address in it. */
+    default List<Subnet> subnets() {
+        return List.of();
+    }
 
     /** The interface and the source address that the kernel chooses for outgoing packets. */
     record Source(String interfaceName, InetAddress address) {}
@@ -70,13 +76,18 @@ public interface LocalAddresses {
         return new LocalAddresses() {
             @Override
             public Set<InetAddress> current() {
+                return subnets().stream().map(Subnet::address).collect(Collectors.toUnmodifiableSet());
+            }
+
+            @Override
+            public List<Subnet> subnets() {
                 try {
                     return NetworkInterface.networkInterfaces()
                             .flatMap(nic -> nic.getInterfaceAddresses().stream())
-                            .map(InterfaceAddress::getAddress)
-                            .collect(Collectors.toUnmodifiableSet());
+                            .map(own -> new Subnet(own.getAddress(), own.getNetworkPrefixLength()))
+                            .toList();
                 } catch (SocketException e) {
-                    return Set.of();
+                    return List.of();
                 }
             }
 

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.probe;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.host.ProcNet;
 import java.io.IOException;
@@ -8,11 +9,9 @@ import java.net.BindException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -31,9 +30,9 @@ public interface ManagerProbe {
     /** Returns whether the endpoint accepts a TCP connection within about two seconds. */
     boolean isPortOpen(Endpoint endpoint);
 
-    /** Returns whether the endpoint accepts a TCP connection within the timeout. */
-    default boolean isPortOpenWithin(Endpoint endpoint, Duration timeout) {
-        return isPortOpen(endpoint);
+    /** Connects once. The outcome is {@code OPEN}, {@code REFUSED} or {@code SILENT}. */
+    default PortOutcome probePort(Endpoint endpoint, Duration timeout) {
+        return isPortOpen(endpoint) ? PortOutcome.OPEN : PortOutcome.SILENT;
     }
 
     /** Returns the addresses of other routers that send VRRP adverts although this host is MASTER. */
@@ -68,15 +67,6 @@ public interface ManagerProbe {
     }
 
     /**
-     * Returns whether connections to a local ingress port miss the routing mesh. Docker reserves the port with a
-     * socket that it never reads. If the port's firewall rule is lost, that socket accepts the connections and
-     * clients hang.
-     */
-    default boolean bypassesRoutingMesh(Endpoint local) {
-        return false;
-    }
-
-    /**
      * Probes with {@linkplain HalfOpenSocket half-open TCP connections}. A manager listens on its Raft port with or
      * without a leader.
      *
@@ -100,10 +90,8 @@ public interface ManagerProbe {
 
         // Columns and socket states of /proc/net/tcp.
         private static final int LOCAL_ADDRESS = 1;
-        private static final int REMOTE_ADDRESS = 2;
         private static final int STATE = 3;
         private static final String LISTENING = "0A";
-        private static final Set<String> ESTABLISHED_OR_SYN_RECEIVED = Set.of("01", "03");
 
         /** Creates a probe that treats every timeout as a dead host. */
         public TcpManagerProbe() {
@@ -126,12 +114,19 @@ public interface ManagerProbe {
 
         @Override
         public boolean isPortOpen(Endpoint endpoint) {
-            return canConnect(endpoint, TIMEOUT);
+            return probePort(endpoint, TIMEOUT) == PortOutcome.OPEN;
         }
 
         @Override
-        public boolean isPortOpenWithin(Endpoint endpoint, Duration timeout) {
-            return canConnect(endpoint, timeout);
+        public PortOutcome probePort(Endpoint endpoint, Duration timeout) {
+            try {
+                connect(endpoint, timeout);
+                return PortOutcome.OPEN;
+            } catch (ConnectException e) {
+                return PortOutcome.REFUSED;
+            } catch (IOException e) {
+                return PortOutcome.SILENT;
+            }
         }
 
         @Override
@@ -141,7 +136,7 @@ public interface ManagerProbe {
                     () -> manager.address().filter(hostProbe).isPresent(),
                     task -> Thread.ofVirtual().start(task));
             try {
-                return probePort(manager);
+                return probeRaftPort(manager);
             } catch (BindException e) {
                 // The JDK throws this for EACCES, which results from an ICMPv6 "prohibited" and never from a dead
                 // host.
@@ -153,7 +148,7 @@ public interface ManagerProbe {
         }
 
         /** Probes the port, and determines who refuses the connection. Any failure other than a refusal is thrown. */
-        private static ProbeOutcome probePort(Endpoint manager) throws IOException {
+        private static ProbeOutcome probeRaftPort(Endpoint manager) throws IOException {
             for (int i = 0; i < ICMP_REJECTIONS_NEEDED; i++) {
                 String icmpCountersBefore = ProcNet.unreachablesReceived();
                 try {
@@ -182,31 +177,6 @@ public interface ManagerProbe {
             }
             String port = ProcNet.portSuffix(local.port());
             return ProcNet.anySocket(row -> row[LOCAL_ADDRESS].endsWith(port) && row[STATE].equals(LISTENING));
-        }
-
-        @Override
-        public boolean bypassesRoutingMesh(Endpoint local) {
-            try (Socket socket = HalfOpenSocket.connect(new InetSocketAddress(local.host(), local.port()), TIMEOUT)) {
-                String server = ProcNet.portSuffix(local.port());
-                String client = ProcNet.portSuffix(socket.getLocalPort());
-                // A forwarded connection ends in another network namespace. If its server side appears in this host's
-                // table, it has reached Docker's placeholder socket instead. Closed connections are ignored, because
-                // they stay in that socket's queue forever.
-                return ProcNet.anySocket(row -> row[LOCAL_ADDRESS].endsWith(server)
-                        && row[REMOTE_ADDRESS].endsWith(client)
-                        && ESTABLISHED_OR_SYN_RECEIVED.contains(row[STATE]));
-            } catch (IOException e) {
-                return false;
-            }
-        }
-
-        static boolean canConnect(Endpoint endpoint, Duration timeout) {
-            try {
-                connect(endpoint, timeout);
-                return true;
-            } catch (IOException e) {
-                return false;
-            }
         }
 
         private static void connect(Endpoint endpoint, Duration timeout) throws IOException {

@@ -125,7 +125,9 @@ public interface WitnessProbe {
         private static ProbeResult probeService(Witness.Tcp witness, InetAddress address) {
             Endpoint endpoint = witness.endpoint();
             Endpoint resolved = new Endpoint(address.getHostAddress(), endpoint.port());
-            if (ManagerProbe.TcpManagerProbe.canConnect(resolved, TIMEOUT.multipliedBy(2))) {
+            if (new ManagerProbe.TcpManagerProbe()
+                    .probePort(resolved, TIMEOUT.multipliedBy(2))
+                    .answers()) {
                 return new ProbeResult(witness, Outcome.ANSWERED, endpoint + " accepted a connection");
             }
             return new ProbeResult(witness, Outcome.SILENT, endpoint + " accepts no connection");

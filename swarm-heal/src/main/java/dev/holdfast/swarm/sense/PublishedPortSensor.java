@@ -1,40 +1,75 @@
 package dev.holdfast.swarm.sense;
 
+import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.peer.AddressReport.PortProbeResult;
+import dev.holdfast.swarm.core.services.PortCheck;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.host.Threads;
+import dev.holdfast.swarm.probe.ManagerProbe;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
-import java.util.stream.IntStream;
+import java.util.Map;
+import java.util.TreeMap;
 
-/**
- * Probes the published TCP ports of other hosts in parallel. Agents exchange the results to move a virtual
- * address away from a host whose ports do not work.
- */
-final class PublishedPortSensor {
+/** Probes published TCP ports in parallel, as a client on this host would meet them. */
+record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads) {
+
     /** The routing mesh balances connections across tasks, some of which may just have died. */
     private static final int MAX_ATTEMPTS = 3;
+
     /** Short, because the hosts share a LAN and one filtered port delays the results for all ports. */
-    private static final Duration TIMEOUT = Duration.ofMillis(300);
+    private static final Duration COMPARISON_TIMEOUT = Duration.ofMillis(300);
 
-    private PublishedPortSensor() {}
+    /** A node without an agent may be far away. */
+    private static final Duration SERVICE_TIMEOUT = Duration.ofSeconds(1);
 
-    static List<AddressReport.PortProbeResult> probe(Query.ProbePublishedPorts query, HealEnvironment environment) {
-        return environment.threads().map(query.hosts(), host -> {
-            List<Integer> openPorts = environment
-                    .threads()
-                    .filter(host.ports(), port -> isOpen(new Endpoint(host.address(), port), environment));
-            return new AddressReport.PortProbeResult(
-                    host.address(),
-                    openPorts,
-                    host.ports().stream()
-                            .filter(port -> !openPorts.contains(port))
-                            .toList());
-        });
+    List<PortProbeResult> probeCompared(Query.ProbePublishedPorts query) {
+        Map<Endpoint, PortOutcome> outcomes = probeAll(endpoints(query.hosts()), COMPARISON_TIMEOUT);
+        endpoints(query.own()).stream()
+                .filter(port -> host.endsAtPlaceholder(port, query.meshPorts().contains(port.port())))
+                .forEach(port -> outcomes.put(port, PortOutcome.PLACEHOLDER));
+        Map<String, Map<Integer, PortOutcome>> byHost = new TreeMap<>();
+        outcomes.forEach((port, outcome) ->
+                byHost.computeIfAbsent(port.host(), _ -> new TreeMap<>()).put(port.port(), outcome));
+        return byHost.entrySet().stream()
+                .map(entry -> new PortProbeResult(entry.getKey(), entry.getValue()))
+                .toList();
     }
 
-    private static boolean isOpen(Endpoint endpoint, HealEnvironment environment) {
-        return IntStream.range(0, MAX_ATTEMPTS)
-                .anyMatch(_ -> environment.managerProbe().isPortOpenWithin(endpoint, TIMEOUT));
+    Map<Endpoint, PortOutcome> probeServices(List<PortCheck> checks, SwarmSnapshot snapshot) {
+        List<PortCheck> probed = checks.stream().filter(PortCheck::canBeProbed).toList();
+        Map<Endpoint, PortOutcome> outcomes =
+                probeAll(probed.stream().map(PortCheck::endpoint).distinct().toList(), SERVICE_TIMEOUT);
+        probed.stream()
+                .filter(check -> snapshot.isOwnNode(check.node().id())
+                        && host.endsAtPlaceholder(check.endpoint(), check.port().ingress()))
+                .forEach(check -> outcomes.put(check.endpoint(), PortOutcome.PLACEHOLDER));
+        return outcomes;
+    }
+
+    private static List<Endpoint> endpoints(List<Query.ProbePublishedPorts.Target> targets) {
+        return targets.stream()
+                .flatMap(target -> target.ports().stream().map(port -> new Endpoint(target.address(), port)))
+                .toList();
+    }
+
+    private Map<Endpoint, PortOutcome> probeAll(List<Endpoint> ports, Duration timeout) {
+        Map<Endpoint, PortOutcome> outcomes = new HashMap<>();
+        threads.map(ports, port -> Map.entry(port, connect(port, timeout)))
+                .forEach(result -> outcomes.put(result.getKey(), result.getValue()));
+        return outcomes;
+    }
+
+    private PortOutcome connect(Endpoint port, Duration timeout) {
+        PortOutcome outcome = probe.probePort(port, timeout);
+        for (int attempt = 1; attempt < MAX_ATTEMPTS && !outcome.answers(); attempt++) {
+            PortOutcome retry = probe.probePort(port, timeout);
+            outcome = retry == PortOutcome.OPEN ? PortOutcome.LOSSY : retry;
+        }
+        return outcome;
     }
 }

@@ -4,18 +4,22 @@ import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Overlay;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
+import dev.holdfast.swarm.core.services.PortCheck;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.Measurements;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
@@ -23,7 +27,9 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -42,11 +48,13 @@ public final class Sensors {
     private final HealEnvironment environment;
     private final Journal journal;
     private final SpecArchive specArchive;
+    private final PublishedPortSensor ports;
 
     public Sensors(HealEnvironment environment, Journal journal) {
         this.environment = environment;
         this.journal = journal;
         this.specArchive = new SpecArchive(environment);
+        this.ports = new PublishedPortSensor(environment.managerProbe(), environment.host(), environment.threads());
     }
 
     /** Runs the query, and returns its result with the start and end times. */
@@ -87,7 +95,7 @@ public final class Sensors {
             case Query.CheckGossipPort _ ->
                 world.docker().snapshot().map(this::listensOnGossipPort).orElse(true);
             case Query.InspectOverlay _ -> requireLeader(world).flatMap(this::inspectOverlay);
-            case Query.CheckServicesAsClient _ -> requireLeader(world).flatMap(this::checkAsClient);
+            case Query.CheckStandaloneContainers _ -> environment.services().checkStandaloneContainers();
             case Query.ListStandaloneContainers _ -> environment.services().listStandaloneContainers();
             case Query.InspectDaemon _ -> environment.services().inspectDaemon();
             case Query.ListGossipPeers _ -> environment.services().listGossipPeers();
@@ -120,7 +128,13 @@ public final class Sensors {
 
             // Addresses of services.
             case Query.ListClaimants _ -> environment.services().listClaimants();
-            case Query.ProbePublishedPorts probe -> PublishedPortSensor.probe(probe, environment);
+
+            // The clients' path.
+            case Query.ProbePublishedPorts probe -> ports.probeCompared(probe);
+            case Query.ProbeServicePorts _ -> probeServicePorts(world);
+            case Query.ProbeOverlay _ -> probeOverlay(world);
+            case Query.ListOverlayNetworks _ -> environment.services().listOverlayNetworks();
+            case Query.ListLocalSubnets _ -> environment.addresses().subnets();
         };
     }
 
@@ -167,11 +181,34 @@ public final class Sensors {
                 .flatMap(balancers -> docker.listGossipPeers().map(peers -> new Overlay(peers, Set.copyOf(balancers))));
     }
 
-    /** Lists the tasks afresh, because a task that has moved since the last listing would look like a fault. */
-    private ApiReply<List<CheckResult>> checkAsClient(SwarmSnapshot snapshot) {
-        ClientSensor client =
-                new ClientSensor(environment.services(), environment.managerProbe(), environment.threads());
-        return workload(environment.services()).map(workload -> client.check(snapshot, workload));
+    private Map<Endpoint, PortOutcome> probeServicePorts(World world) {
+        return world.docker()
+                .snapshotWithLeader()
+                .flatMap(snapshot -> world.workload()
+                        .map(workload -> ports.probeServices(PortCheck.listAll(world, snapshot, workload), snapshot)))
+                .orElse(Map.of());
+    }
+
+    private Map<String, OverlayOutcome> probeOverlay(World world) {
+        Map<String, OverlayOutcome> outcomes = new HashMap<>();
+        environment
+                .threads()
+                .map(
+                        List.copyOf(Measurements.overlayPeers(world).entrySet()),
+                        peer -> Map.entry(
+                                peer.getKey(), environment.host().probeOverlay(peer.getKey(), peer.getValue())))
+                .forEach(result -> outcomes.put(result.getKey(), result.getValue()));
+        // The test packets go between the nodes' addresses in the Swarm, which a firewall may rightly close to them.
+        boolean lost = outcomes.containsValue(OverlayOutcome.LOST) || outcomes.containsValue(OverlayOutcome.LARGE_LOST);
+        if (lost
+                && environment.administration().readNodeSetup() instanceof ApiReply.Ok<NodeSetup>(NodeSetup setup)
+                && setup.addresses().dataPath().isPresent()
+                && !setup.addresses()
+                        .dataPath()
+                        .equals(world.docker().snapshot().flatMap(SwarmSnapshot::nodeAddress))) {
+            outcomes.replaceAll((_, _) -> OverlayOutcome.UNTESTED);
+        }
+        return outcomes;
     }
 
     /** Returns the ids of the other nodes whose gossip port is open. Workers listen on that port too. */

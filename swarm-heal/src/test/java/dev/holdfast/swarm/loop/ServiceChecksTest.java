@@ -7,6 +7,7 @@ import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.Observation;
@@ -94,5 +95,47 @@ class ServiceChecksTest {
 
         ServiceHealth health = ServiceHealth.of(fixture.reconciler.world()).orElseThrow();
         assertThat(health.text()).contains("docker unpause " + CONTAINER_ID);
+    }
+
+    private void publish(String protocol) {
+        var port = new SwarmService.PublishedPort(protocol, 8080, /* ingress= */ true);
+        stubList("listServices", SwarmFixtures.statelessService("web", /* replicas= */ 1, List.of(port)));
+    }
+
+    private String healthAfterSeconds(int seconds) {
+        return ServiceHealth.of(fixture.runSeconds(seconds).reconciler.world())
+                .orElseThrow()
+                .text();
+    }
+
+    @Test
+    void namesDeadPortOfNodeWithoutAgentWithinAMinute() {
+        Endpoint port = new Endpoint("10.0.0.2", 8080);
+        fixture.reachableEndpoints.add(port);
+        publish("tcp");
+        assertThat(healthAfterSeconds(STARTUP_SECONDS)).isEqualTo("all run as wanted: 1");
+
+        fixture.reachableEndpoints.remove(port);
+
+        assertThat(healthAfterSeconds(55)).isEqualTo("port 8080 of web on host2 does not answer");
+    }
+
+    @Test
+    void namesPlaceholderOnThisHost() {
+        fixture.reachableEndpoints.add(new Endpoint("10.0.0.2", 8080));
+        fixture.stubs.put("endsAtPlaceholder", _ -> true);
+        publish("tcp");
+
+        assertThat(healthAfterSeconds(STARTUP_SECONDS))
+                .isEqualTo("port 8080 of web on host1 accepts connections, but passes none on");
+    }
+
+    @Test
+    void leavesUdpPortUnchecked() {
+        publish("udp");
+
+        assertThat(healthAfterSeconds(STARTUP_SECONDS))
+                .isEqualTo(
+                        "all run as wanted: 1; not checked: port 8080/udp of web, because only TCP ports can be tried");
     }
 }

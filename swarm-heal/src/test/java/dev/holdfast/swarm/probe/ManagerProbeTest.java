@@ -3,6 +3,7 @@ package dev.holdfast.swarm.probe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import java.io.IOException;
@@ -24,6 +25,8 @@ class ManagerProbeTest {
             assertThat(probe.isPortOpen(new Endpoint("127.0.0.1", port))).isTrue();
         }
         assertThat(probe.isPortOpen(new Endpoint("127.0.0.1", port))).isFalse();
+        assertThat(probe.probePort(new Endpoint("127.0.0.1", port), Duration.ofSeconds(5)))
+                .isEqualTo(PortOutcome.REFUSED);
     }
 
     @Test
@@ -57,7 +60,7 @@ class ManagerProbeTest {
             Endpoint port = new Endpoint("127.0.0.1", server.getLocalPort());
             TcpManagerProbe probe = new TcpManagerProbe();
             assertThat(probe.isPortOpen(port)).isTrue();
-            assertThat(probe.isPortOpenWithin(port, Duration.ofSeconds(5))).isTrue();
+            assertThat(probe.probePort(port, Duration.ofSeconds(5))).isEqualTo(PortOutcome.OPEN);
             assertThat(probe.probe(port)).isEqualTo(ProbeOutcome.ANSWERS);
 
             // The first connection that the server accepts is the real client's, not one of the probes.

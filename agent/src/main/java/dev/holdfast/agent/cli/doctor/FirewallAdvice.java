@@ -3,6 +3,7 @@ package dev.holdfast.agent.cli.doctor;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.firewall.RequiredTraffic;
 import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.engine.ffi.Linux;
@@ -120,7 +121,7 @@ final class FirewallAdvice {
                 config.vrrp().specs().stream().map(RequiredTraffic::ofAdverts).toList());
         required.addAll(RequiredTraffic.ofAgents(config, address -> !address.isLoopbackAddress()));
         if (config.swarm().enabled()) {
-            required.addAll(RequiredTraffic.ofSwarm(RequiredTraffic.DEFAULT_OVERLAY_PORT));
+            required.addAll(RequiredTraffic.ofSwarm(ClusterFacts.DEFAULT_OVERLAY_PORT));
         }
         boolean ipv6 = config.vrrp().specs().stream().anyMatch(spec -> spec.family() == IpFamily.IPV6);
         String subnet = Doctor.SUBNET_PLACEHOLDER;

@@ -8,14 +8,18 @@ import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.docker.DockerClient;
 import dev.holdfast.swarm.docker.HostCommand;
+import dev.holdfast.swarm.probe.HalfOpenSocket;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.TcpConnections;
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
@@ -23,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,10 +44,14 @@ public final class LinuxHostGateway implements HostGateway {
     /** The timeout for restarting Docker, which waits up to 10 s for its containers to stop. */
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
 
+    private static final Duration LOCAL_TIMEOUT = Duration.ofMillis(100);
+
     private final URI dockerHost;
+    private final BiFunction<String, String, OverlayOutcome> overlayProbe;
     private @Nullable PinWatchdogProcess watchdog;
 
-    LinuxHostGateway(URI dockerHost) {
+    LinuxHostGateway(URI dockerHost, BiFunction<String, String, OverlayOutcome> overlayProbe) {
+        this.overlayProbe = overlayProbe;
         this.dockerHost = dockerHost;
     }
 
@@ -107,6 +116,31 @@ public final class LinuxHostGateway implements HostGateway {
             return new ApiReply.Failed<>(
                     ConnectionFault.NO_ANSWER, e.getMessage() + "; TCP tries again within two minutes");
         }
+    }
+
+    /**
+     * A port of the mesh always leads into another network namespace. One in host mode may end here at docker-proxy,
+     * which differs from the placeholder in that it accepts the waiting connections.
+     */
+    @Override
+    public boolean endsAtPlaceholder(Endpoint local, boolean inMesh) {
+        InetSocketAddress server = new InetSocketAddress(local.host(), local.port());
+        try {
+            if (!(server.getAddress() instanceof Inet4Address) || !(inMesh || TcpConnections.hasBacklog(server))) {
+                return false;
+            }
+            try (Socket socket = HalfOpenSocket.connect(server, LOCAL_TIMEOUT)) {
+                return TcpConnections.hasServerEnd(server, (InetSocketAddress) socket.getLocalSocketAddress());
+            }
+        } catch (IOException | SystemCallException e) {
+            LOG.debug("Swarm: {}", e.getMessage());
+            return false;
+        }
+    }
+
+    @Override
+    public OverlayOutcome probeOverlay(String agent, String address) {
+        return overlayProbe.apply(agent, address);
     }
 
     @Override

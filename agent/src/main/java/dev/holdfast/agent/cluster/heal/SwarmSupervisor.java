@@ -4,7 +4,9 @@ import dev.holdfast.agent.failover.vrrp.ArpProbes;
 import dev.holdfast.agent.failover.vrrp.MasterStateTracker;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.swarm.SwarmHealer;
+import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -40,6 +42,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +63,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     private final DockerRequestListener requestListener;
     private final Supplier<Peers> peers;
     private final Supplier<List<InetAddress>> competingMasters;
+    private final BiFunction<String, String, OverlayOutcome> overlayProbe;
 
     /** The current healer, or null if none runs. It is written under the lock, and read without it. */
     private volatile @Nullable Running running;
@@ -73,6 +77,7 @@ public final class SwarmSupervisor implements AutoCloseable {
      * @param requestListener receives the duration of each request to Docker
      * @param peers supplies access to the other agents each time the healer starts
      * @param competingMasters supplies the addresses of other routers that send VRRP adverts while this host is MASTER
+     * @param overlayProbe implements {@link HostGateway#probeOverlay}
      */
     public SwarmSupervisor(
             Path stateDir,
@@ -80,7 +85,9 @@ public final class SwarmSupervisor implements AutoCloseable {
             HealListener listener,
             DockerRequestListener requestListener,
             Supplier<Peers> peers,
-            Supplier<List<InetAddress>> competingMasters) {
+            Supplier<List<InetAddress>> competingMasters,
+            BiFunction<String, String, OverlayOutcome> overlayProbe) {
+        this.overlayProbe = overlayProbe;
         this.competingMasters = competingMasters;
         this.stateDir = stateDir;
         this.mastership = mastership;
@@ -123,7 +130,7 @@ public final class SwarmSupervisor implements AutoCloseable {
                 swarmGateway,
                 new DockerServiceGateway(docker),
                 new DockerSwarmAdministration(docker, swarmGateway),
-                new LinuxHostGateway(docker.dockerHost()),
+                new LinuxHostGateway(docker.dockerHost(), overlayProbe),
                 new TcpManagerProbe(hostReachability(), competingMasters),
                 new NetworkWitnessProbe(addresses, ArpProbes::isWitnessReachable),
                 addresses,

@@ -6,13 +6,16 @@ import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
+import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.DataFindings;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.finding.SubnetOverlap;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.docker.DockerClient;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
@@ -20,6 +23,7 @@ import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.probe.HalfOpenSocket;
 import dev.holdfast.swarm.sense.Sensors;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
@@ -40,6 +44,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -52,7 +57,7 @@ import java.util.stream.Stream;
  * Inspects this host for {@code holdfast init} and {@code join}, without changing anything. The record is a
  * snapshot of the network setup and the Swarm's nodes, from which those commands derive their defaults. Two
  * further inspections run on demand: {@link #scanForVip} looks for the holder of a virtual address, and
- * {@link #findDataAtRisk} for services that could be separated from their data.
+ * {@link #inspectSwarm} for what is wrong with its Swarm.
  *
  * @param interfaces the host's network interfaces
  * @param nodeNames the host names of the Swarm's nodes, managers first; empty if Docker cannot list them
@@ -107,10 +112,10 @@ public record HostSurvey(
     }
 
     /**
-     * Returns findings for services that Swarm could reschedule onto a node that lacks their local data. The list is
-     * empty unless this host is a manager of a Swarm that has a leader.
+     * Returns findings for overlay networks that overlap with this host's, and for services that Swarm could
+     * reschedule onto a node that lacks their local data. The list is empty unless this host is a manager of a Swarm that has a leader.
      */
-    public static List<Finding> findDataAtRisk(URI docker) {
+    public static List<Finding> inspectSwarm(URI docker) {
         if (!mayBeInstalled(docker)) {
             return List.of();
         }
@@ -121,7 +126,15 @@ public record HostSurvey(
             return List.of();
         }
         ServiceGateway services = new DockerServiceGateway(client);
-        return DataFindings.of(snapshot, Sensors.workload(services), services.listTaskContainers(), now);
+        ApiReply<Workload> workload = Sensors.workload(services);
+        List<Finding> findings = new ArrayList<>();
+        if (workload instanceof ApiReply.Ok<Workload>(Workload listed)
+                && services.listOverlayNetworks() instanceof ApiReply.Ok<List<OverlayNetwork>>(var networks)) {
+            findings.addAll(SubnetOverlap.check(
+                    networks, LocalAddresses.ofThisHost().subnets(), listed.services(), /* portsFail= */ false));
+        }
+        findings.addAll(DataFindings.of(snapshot, workload, services.listTaskContainers(), now));
+        return findings;
     }
 
     /** Suggests frequent Raft snapshots. With a short log to replay, a forced manager becomes leader at once. */

@@ -7,6 +7,8 @@ import dev.holdfast.agent.monitoring.firewall.FirewallProbes.Report;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.Probed;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -34,7 +36,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * One run of the firewall test, on the host where {@code holdfast doctor} was started. It collects the test
+ * One run of the firewall test, on the host that starts it. It collects the test
  * packets that were lost, and the traffic that could not be tested.
  *
  * <p>Each other host is tested on its own thread, in rounds:
@@ -94,6 +96,31 @@ final class FirewallMeasurement {
         }
         return new Report(
                 lost.stream().sorted(Comparator.comparing(LostPacket::address)).toList(), List.copyOf(untestedNotes));
+    }
+
+    /** Tests only the packets of the overlay networks, between the two hosts' addresses in the Swarm. */
+    OverlayOutcome runOverlay(String name, String address) {
+        Optional<InetAddress> local = plan.swarm().flatMap(SwarmSnapshot::nodeIp);
+        Optional<InetAddress> remote = AdvertiseAddress.parseLiteral(address).filter(plan::isAllowedTarget);
+        if (local.isEmpty() || remote.isEmpty()) {
+            return OverlayOutcome.UNTESTED;
+        }
+        try {
+            Map<RequiredTraffic, ProbePacket> packets = plan.packets(local.get(), remote.get());
+            packets.keySet().removeIf(traffic -> traffic.port() != plan.overlayPort());
+            exchange(name, local.get(), remote.get(), packets);
+        } catch (IOException | SystemCallException e) {
+            return OverlayOutcome.UNTESTED;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return OverlayOutcome.UNTESTED;
+        }
+        if (!lost.isEmpty()) {
+            return lost.stream().allMatch(packet -> packet.traffic().large())
+                    ? OverlayOutcome.LARGE_LOST
+                    : OverlayOutcome.LOST;
+        }
+        return untestedNotes.isEmpty() && !testedKeys.isEmpty() ? OverlayOutcome.ARRIVES : OverlayOutcome.UNTESTED;
     }
 
     private void reportUntestedTraffic(List<InstanceSpec> specs) {

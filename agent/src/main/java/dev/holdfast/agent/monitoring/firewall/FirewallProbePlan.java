@@ -26,14 +26,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Decides which test packets {@link FirewallProbes} exchanges with another host. Targets and ports come only
+ * Decides which test packets {@link FirewallProbes} exchanges with another host. Targets come only
  * from this host's own configuration and networks, so a remote request cannot direct packets at an arbitrary
  * victim.
  *
  * @param swarm the latest state of the local Docker daemon's Swarm, if known
+ * @param reportedOverlayPort the overlay's port as the managers report it, for a host that can't ask Docker
  * @param interfaces this host's network interfaces
  */
-record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, List<InterfaceInfo> interfaces) {
+record FirewallProbePlan(
+        HoldfastConfig config,
+        Optional<SwarmSnapshot> swarm,
+        Optional<Integer> reportedOverlayPort,
+        List<InterfaceInfo> interfaces) {
     /** The largest packet of an overlay network with Docker's default MTU. */
     private static final int MAX_PACKET_BYTES = 1500;
     /** The kernel's interface index for "unspecified". */
@@ -154,11 +159,14 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
 
     /** Returns the traffic that the Swarm needs, or nothing if the Swarm is not monitored. */
     List<RequiredTraffic> swarmTraffic() {
-        int port = swarm.flatMap(SwarmSnapshot::cluster)
-                .map(ClusterFacts::dataPathPort)
-                .filter(configured -> configured != 0)
-                .orElse(RequiredTraffic.DEFAULT_OVERLAY_PORT);
-        return config.swarm().enabled() ? RequiredTraffic.ofSwarm(port) : List.of();
+        return config.swarm().enabled() ? RequiredTraffic.ofSwarm(overlayPort()) : List.of();
+    }
+
+    int overlayPort() {
+        return swarm.flatMap(SwarmSnapshot::cluster)
+                .map(ClusterFacts::overlayPort)
+                .or(() -> reportedOverlayPort)
+                .orElse(ClusterFacts.DEFAULT_OVERLAY_PORT);
     }
 
     /** Returns the index of the instance's interface, or {@link #ANY_INTERFACE} if that interface does not exist. */

@@ -4,6 +4,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -24,7 +25,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Detects firewalls between hosts for {@code holdfast doctor}, by exchanging test packets with the other agents.
+ * Detects firewalls between hosts, by exchanging test packets with the other agents. {@code holdfast doctor} tests
+ * all kinds of traffic, and the agent keeps testing that of the overlay networks.
  *
  * <p>A {@link FirewallMeasurement} sends a {@link PeerRequest.Probe} to the other agent each round. In round 0 the
  * responding agent opens its listening sockets. In every round it sends the requested test packets and replies
@@ -40,6 +42,7 @@ public final class FirewallProbes {
 
     private final Supplier<HoldfastConfig> config;
     private final Supplier<Optional<SwarmSnapshot>> swarm;
+    private final Supplier<Optional<Integer>> overlayPort;
 
     /**
      * The sessions that other agents have opened. Each stays for its full lifetime, so their limit is also a rate
@@ -50,7 +53,11 @@ public final class FirewallProbes {
     private record SessionKey(InetAddress client, int token) {}
 
     /** Creates an idle instance. The suppliers are read at the start of each measurement. */
-    public FirewallProbes(Supplier<HoldfastConfig> config, Supplier<Optional<SwarmSnapshot>> swarm) {
+    public FirewallProbes(
+            Supplier<HoldfastConfig> config,
+            Supplier<Optional<SwarmSnapshot>> swarm,
+            Supplier<Optional<Integer>> overlayPort) {
+        this.overlayPort = overlayPort;
         this.config = config;
         this.swarm = swarm;
     }
@@ -58,6 +65,15 @@ public final class FirewallProbes {
     /** Tests both directions between this host and every other host of the cluster. Blocks for a few seconds. */
     public Report measure(ClusterReport cluster, Peers peers) {
         return new FirewallMeasurement(plan(), peers).run(cluster);
+    }
+
+    /** Tests the overlay's packets in both directions, with one agent at its address in the Swarm. Blocks likewise. */
+    public OverlayOutcome measureOverlay(String agent, String address, Peers peers) {
+        try {
+            return new FirewallMeasurement(plan(), peers).runOverlay(agent, address);
+        } catch (EngineException e) {
+            return OverlayOutcome.UNTESTED;
+        }
     }
 
     /** Handles one round of another agent's measurement. */
@@ -120,7 +136,7 @@ public final class FirewallProbes {
     }
 
     private FirewallProbePlan plan() {
-        return new FirewallProbePlan(config.get(), swarm.get(), NetworkScan.networkCards());
+        return new FirewallProbePlan(config.get(), swarm.get(), overlayPort.get(), NetworkScan.networkCards());
     }
 
     /**

@@ -20,7 +20,6 @@ import java.util.function.Predicate;
  * @param large whether the test packet is padded to the MTU, to detect MTU mismatches
  */
 public record RequiredTraffic(String purpose, int protocol, int port, Optional<String> group, boolean large) {
-    public static final int DEFAULT_OVERLAY_PORT = 4789;
     private static final int MANAGER_PORT = 2377;
     private static final int GOSSIP_PORT = 7946;
 

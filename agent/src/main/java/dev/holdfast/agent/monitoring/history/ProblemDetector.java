@@ -518,7 +518,9 @@ final class ProblemDetector {
                 .distinct()
                 .toList();
         boolean checksComplete = health.isKnown()
-                && health.faults().stream().noneMatch(fault -> fault.state() == CheckResult.State.NOT_KNOWN_YET);
+                && health.faults().stream()
+                        .noneMatch(fault ->
+                                fault.state() == CheckResult.State.NOT_KNOWN_YET && !fault.concernsConnectivity());
         boolean allFailing = failingServices.size() >= Math.max(1, health.services());
         boolean failuresReportedSeparately = failingServices.stream().allMatch(this::hasOwnError);
         if (!checksComplete || !health.isNetworkUp() || allFailing || !failuresReportedSeparately) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.firewall.RequiredTraffic;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class FirewallAdviceTest {
     /** Returns the remedy for a lost inbound overlay packet, given the output of each firewall command. */
     private static String remedyFor(Map<String, String> outputs) {
-        RequiredTraffic overlay = RequiredTraffic.udp("packets", RequiredTraffic.DEFAULT_OVERLAY_PORT);
+        RequiredTraffic overlay = RequiredTraffic.udp("packets", ClusterFacts.DEFAULT_OVERLAY_PORT);
         boolean inbound = true;
         boolean droppedBySender = false;
         FirewallProbes.LostPacket lost =

@@ -13,6 +13,8 @@ import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -260,13 +262,21 @@ class PeerCodecTest {
         var router = new AddressReport.Router(
                 address, AddressReport.Kind.CONFIGURED, AddressReport.ElectionRole.LAST_RESORT, Optional.of(address));
         var claim = new AddressReport.Claim(address, name, Claimant.State.UNHEALTHY, ports, ports);
-        var probe =
-                new AddressReport.PortProbeResult(address, ports.subList(0, 2 * AddressReport.MAX_PORTS), List.of());
+        // The compared ports, the claimed ones, and one of the mesh.
+        var probe = new AddressReport.PortProbeResult(
+                address,
+                ports.stream()
+                        .limit(2 * AddressReport.MAX_PORTS + 1)
+                        .collect(Collectors.toMap(port -> port, _ -> PortOutcome.PLACEHOLDER)));
+        Map<String, OverlayOutcome> overlay = IntStream.range(0, AddressReport.MAX_OVERLAY_PROBES)
+                .boxed()
+                .collect(Collectors.toMap(number -> name + number, _ -> OverlayOutcome.LARGE_LOST));
         return new AddressReport(
                 Collections.nCopies(1000, router),
                 Collections.nCopies(1000, claim),
-                Optional.of(ports),
+                Optional.of(new AddressReport.ClientPaths(ports, ports, Optional.of(60_000))),
                 Collections.nCopies(1000, new AddressReport.UpdatingPort(name, 60_000)),
-                Collections.nCopies(AddressReport.MAX_PORT_PROBES, probe));
+                Collections.nCopies(AddressReport.MAX_PORT_PROBES, probe),
+                overlay);
     }
 }

@@ -4,6 +4,8 @@ import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AddressReport;
@@ -135,13 +137,15 @@ final class SampleMessages {
                 AddressReport.ElectionRole.HOLDER,
                 Optional.of(HOST_ADDRESS));
         var claim = new AddressReport.Claim(VIRTUAL_ADDRESS, "web", Claimant.State.UNHEALTHY, ports, ports);
-        var probe = new AddressReport.PortProbeResult("10.0.0.2", ports, /* closedPorts= */ List.of(443));
+        var probe =
+                new AddressReport.PortProbeResult("10.0.0.2", Map.of(80, PortOutcome.OPEN, 443, PortOutcome.REFUSED));
         return new AddressReport(
                 List.of(router),
                 List.of(claim),
-                Optional.of(ports),
+                Optional.of(new AddressReport.ClientPaths(ports, ports, Optional.of(4789))),
                 List.of(new AddressReport.UpdatingPort("cube02", 80)),
-                List.of(probe));
+                List.of(probe),
+                Map.of("cube02", OverlayOutcome.LOST));
     }
 
     static MemberList memberList() {

@@ -420,8 +420,8 @@ public final class ScriptedSwarm {
                                         /* hasAnonymousVolume= */ false))
                                 .toList());
                     case Query.ListClaimants _ -> new ApiReply.Ok<>(self.claimants);
-                    case Query.CheckServicesAsClient _, Query.ListStandaloneContainers _, Query.FindDroppedChanges _ ->
-                        new ApiReply.Ok<>(List.of());
+                    case Query.CheckStandaloneContainers _ -> List.of();
+                    case Query.ListStandaloneContainers _, Query.FindDroppedChanges _ -> new ApiReply.Ok<>(List.of());
                     case Query.InspectDaemon _ ->
                         new ApiReply.Ok<>(new DaemonInfo(Optional.of(self.startedAt.toString()), Optional.empty()));
                     case Query.InspectOverlay _ ->

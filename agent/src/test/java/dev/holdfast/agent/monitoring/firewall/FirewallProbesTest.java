@@ -6,6 +6,7 @@ import dev.holdfast.agent.Fixtures;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.keepalived.ConfigLoader;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
@@ -40,7 +41,7 @@ class FirewallProbesTest {
                   interface = eth0, virtual-router-id = 51, addresses = ["203.0.113.70/24"], unicast.peers = ["203.0.113.2"]
                 }"""))
                 .config();
-        probes = new FirewallProbes(() -> config, Optional::empty);
+        probes = new FirewallProbes(() -> config, Optional::empty, Optional::empty);
         ownAddress = NetworkScan.networkCards().stream()
                 .flatMap(card -> card.addresses().stream())
                 .findFirst()
@@ -72,7 +73,7 @@ class FirewallProbesTest {
     void reportSurvivesJsonRoundTrip() throws IOException {
         List<FirewallProbes.LostPacket> lost = Stream.of(
                         RequiredTraffic.ofAdverts(Fixtures.spec("VI_1", 51, 100)),
-                        RequiredTraffic.udp("overlay", RequiredTraffic.DEFAULT_OVERLAY_PORT)
+                        RequiredTraffic.udp("overlay", ClusterFacts.DEFAULT_OVERLAY_PORT)
                                 .withLarge(true))
                 .map(traffic -> new FirewallProbes.LostPacket(
                         traffic, "b", "a", CONFIGURED_PEER, /* inbound= */ true, /* droppedBySender= */ false))

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.address;
 
 import dev.holdfast.swarm.core.cluster.Claimant.State;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.Claim;
 import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
@@ -15,6 +16,7 @@ import dev.holdfast.swarm.core.world.AddressTracking.Fitness;
 import dev.holdfast.swarm.core.world.AddressTracking.PortComparison;
 import dev.holdfast.swarm.core.world.AddressTracking.PortStatus;
 import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Measurements;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
@@ -25,13 +27,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
  * Rates how well this host can serve each virtual address, so that VRRP moves an address to a host where clients get
  * an answer. The rating depends on the containers that claim the address ({@link AddressClaims}), on the overlay
- * networks, and on the published ports ({@link PortRanking}).
+ * networks ({@link OverlayRanking}), and on the published ports ({@link PortRanking}).
  *
  * <p>The reconciler evaluates the policy in every round. The policy changes nothing in Docker, so it also works on
  * workers and without a quorum.
@@ -73,7 +74,7 @@ public final class AddressPolicy {
 
     private AddressPolicy(World world) {
         this.world = world;
-        this.peers = peerReports(world);
+        this.peers = Measurements.peerReports(world);
         this.claims = new AddressClaims(world);
         this.ports = new PortRanking(world, probedPeers(world));
     }
@@ -117,6 +118,7 @@ public final class AddressPolicy {
         }
         List<PollRequest> requests = new ArrayList<>(ClaimPolling.pollRequests(world));
         PortRanking.pollRequest(world, probedPeers(world)).ifPresent(requests::add);
+        OverlayRanking.pollRequest(world).ifPresent(requests::add);
         // The track.swarm check changes state after a number of polls, so faster polling detects a drain sooner.
         if (ClaimPolling.hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW)) {
             requests.add(new PollRequest(new Query.PollDocker(), FAST_POLL_INTERVAL));
@@ -124,24 +126,12 @@ public final class AddressPolicy {
         return List.copyOf(requests);
     }
 
-    /** Returns the address reports of the peers that are currently reachable, by agent name. */
-    static SortedMap<String, AddressReport> peerReports(World world) {
-        SortedMap<String, AddressReport> peers = new TreeMap<>();
-        for (KnownPeers.Peer peer : world.peers().all()) {
-            if (peer.shutDownAt().isEmpty()
-                    && peer.reportedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, world.now())) {
-                peers.put(peer.name(), peer.report().serving());
-            }
-        }
-        return peers;
-    }
-
     /**
      * Adds the peers whose agent may be restarting, as hosts outside the election. Their ports stay known, so the only
      * host with a web server gets the address back with its first report.
      */
     private static SortedMap<String, AddressReport> probedPeers(World world) {
-        SortedMap<String, AddressReport> peers = peerReports(world);
+        SortedMap<String, AddressReport> peers = Measurements.peerReports(world);
         for (KnownPeers.Peer peer : world.peers().all()) {
             if (peer.shutDownAt()
                     .filter(time -> time.isYoungerThan(AGENT_RESTART_TIME, world.now()))
@@ -150,7 +140,9 @@ public final class AddressPolicy {
                         .map(router ->
                                 new Router(router.address(), router.kind(), ElectionRole.OUT, router.hostAddress()))
                         .toList();
-                peers.put(peer.name(), new AddressReport(routers, List.of(), Optional.empty(), List.of(), List.of()));
+                peers.put(
+                        peer.name(),
+                        new AddressReport(routers, List.of(), Optional.empty(), List.of(), List.of(), Map.of()));
             }
         }
         return peers;
@@ -169,14 +161,14 @@ public final class AddressPolicy {
                 previous.agentName(),
                 previous.routers(),
                 claims.containers(),
-                ports.clusterPorts(),
                 Map.copyOf(assessments),
                 new AddressReport(
                         previous.routers(),
                         localClaims,
-                        ports.clusterPorts(),
+                        ports.paths(),
                         ServicePorts.updating(world),
-                        ports.localProbeResults()));
+                        ports.localProbeResults(),
+                        OverlayRanking.localResults(world)));
     }
 
     private Assessment initialAssessment() {
@@ -209,7 +201,8 @@ public final class AddressPolicy {
                 lastClaimed.isPresent() ? Optional.of(claimedPorts) : ports.clusterPorts();
         PortStatus portStatus = ports.compareWithPeers(router, relevantPorts, state, previousAssessment.portStatus());
         Verdict verdict = rateByContainers(router, state, claimedPorts, lastClaimed.isPresent(), previousAssessment)
-                .or(() -> rateByOverlay(router))
+                .or(() -> rateByGossip(router))
+                .or(() -> rateByOverlayPackets(router, relevantPorts.orElse(List.of()), lastClaimed.isPresent()))
                 .orElseGet(() -> rateByPorts(router, portStatus));
         // The agent starts a hand-over whenever lastHandOver changes.
         Optional<Timestamp> lastHandOver = previousAssessment.lastHandOver();
@@ -281,7 +274,7 @@ public final class AddressPolicy {
      * The rating drops only once the healer (the host that forced) could take the address, with ports that are no
      * worse.
      */
-    private Optional<Verdict> rateByOverlay(Router router) {
+    private Optional<Verdict> rateByGossip(Router router) {
         List<Integer> clusterPorts = ports.clusterPorts().orElse(List.of());
         Optional<AgentReport> healer = RejoinGossipRule.findHealerMissingFromGossip(world);
         if (healer.isEmpty() || router.kind() != Kind.CONFIGURED || clusterPorts.isEmpty()) {
@@ -294,6 +287,27 @@ public final class AddressPolicy {
         }
         return Optional.of(
                 new Verdict(Fitness.OUTDONE, "a heal has cut it off from the overlay networks", /* handOver= */ true));
+    }
+
+    /**
+     * Lowers the rating of a host that loses overlay packets, if a peer with a better overlay could take the address,
+     * with ports that are no worse. Without ports or claims to compare, nothing shows that the peer would serve.
+     */
+    private Optional<Verdict> rateByOverlayPackets(Router router, List<Integer> relevantPorts, boolean claimed) {
+        boolean outdone = world.addressTracking().report().overlayProbes().containsValue(OverlayOutcome.LOST)
+                && (claimed || !relevantPorts.isEmpty())
+                && peers.entrySet().stream()
+                        .anyMatch(peer ->
+                                peer.getValue().roleFor(router.address()).isCandidate()
+                                        && !world.addressTracking()
+                                                .report()
+                                                .claimStateFor(router.address())
+                                                .isBetterThan(peer.getValue().claimStateFor(router.address()))
+                                        && !ports.hasBetterPortsThan(peer.getKey(), router, relevantPorts)
+                                        && OverlayRanking.isBetterThanThisHost(peer.getKey(), world));
+        return outdone
+                ? Optional.of(new Verdict(Fitness.OUTDONE, "its overlay packets are lost", /* handOver= */ true))
+                : Optional.empty();
     }
 
     /** Returns whether this host is MASTER, and no other host could take the address. */
@@ -318,9 +332,7 @@ public final class AddressPolicy {
             String portList = portStatus.missingPorts().stream()
                     .map(port -> "port " + port)
                     .collect(Collectors.joining(", "));
-            String cause = ports.isUpdatingHere(portStatus.missingPorts())
-                    ? "an update is replacing its task at "
-                    : "the other hosts get no answer at ";
+            String cause = ports.describeFailure(router, portStatus.missingPorts());
             boolean stillWorse = portStatus.comparison() == PortComparison.BEHIND;
             return new Verdict(Fitness.OUTDONE, cause + portList, /* handOver= */ stillWorse);
         }

@@ -1,8 +1,10 @@
 package dev.holdfast.swarm.core.address;
 
-import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AddressReport.ClientPaths;
 import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
 import dev.holdfast.swarm.core.peer.AddressReport.PortProbeResult;
 import dev.holdfast.swarm.core.peer.AddressReport.Router;
@@ -11,12 +13,14 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.core.world.AddressTracking.PortComparison;
 import dev.holdfast.swarm.core.world.AddressTracking.PortStatus;
+import dev.holdfast.swarm.core.world.Measurements;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.Query.ProbePublishedPorts.Target;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,7 +32,7 @@ import java.util.stream.Stream;
 /**
  * Compares this host with its peers by which published ports answer, for one round of {@link AddressPolicy}. Of two
  * hosts, the better host is the one that answers on the lowest port on which they differ. Each host is probed by two
- * peers, because a port with broken forwarding still answers connections from its own host.
+ * peers, because a port with broken forwarding still answers connections from its own host. See {@link Measurements}.
  *
  * <p>Each round finds this host {@code BEHIND} a peer, {@code LEVEL} with all peers, or {@code UNKNOWN} for lack of
  * probe results. The {@link PortStatus} carries that comparison to the next round. Only after the comparison has been
@@ -59,12 +63,12 @@ final class PortRanking {
 
     private final World world;
     private final Map<String, AddressReport> peers;
-    /** The results of this host's probes of its peers. */
+    /** The results of this host's probes. */
     private final List<PortProbeResult> localResults;
     /** The local results plus those that the peers report, which include their probes of this host. */
-    private final List<PortProbeResult> allResults;
+    private final Map<Endpoint, PortOutcome> outcomes;
 
-    private final Optional<List<Integer>> clusterPorts;
+    private final Optional<ClientPaths> paths;
     private final List<UpdatingPort> updatingPorts;
     private final String localName;
 
@@ -72,10 +76,9 @@ final class PortRanking {
         this.world = world;
         this.peers = peers;
         this.localResults = world.result(probeQuery(world, peers)).orElse(List.of());
-        this.allResults = Stream.concat(
-                        localResults.stream(), peers.values().stream().flatMap(peer -> peer.portProbes().stream()))
-                .toList();
-        this.clusterPorts = ServicePorts.compared(world);
+        this.outcomes = Measurements.merge(Stream.concat(
+                localResults.stream(), peers.values().stream().flatMap(peer -> peer.portProbes().stream())));
+        this.paths = ServicePorts.paths(world);
         this.updatingPorts = world.workload().isPresent()
                 ? ServicePorts.updating(world)
                 : peers.values().stream()
@@ -84,52 +87,58 @@ final class PortRanking {
         this.localName = world.addressTracking().agentName().orElseThrow();
     }
 
-    /** Returns the request to probe the peers' ports, or empty if there is nothing to probe. */
+    /** Returns the request to probe the ports, or empty if there is nothing to probe. */
     static Optional<PollRequest> pollRequest(World world, Map<String, AddressReport> peers) {
         boolean aboutToBeDowngraded = world.addressTracking().assessments().values().stream()
                 .map(AddressTracking.Assessment::portStatus)
                 .anyMatch(status -> status.comparison() == PortComparison.BEHIND
                         && status.missingPorts().isEmpty());
         Query.ProbePublishedPorts query = probeQuery(world, peers);
-        if (query.hosts().isEmpty()) {
+        if (query.hosts().isEmpty() && query.own().isEmpty()) {
             return Optional.empty();
         }
         return Optional.of(new PollRequest(query, aboutToBeDowngraded ? FAST_PROBE_INTERVAL : PROBE_INTERVAL));
     }
 
-    /** Builds the probe of the peers that follow this host in alphabetical order, wrapping around at the end. */
+    /** Builds the probe of this host, and of the peers that follow it in alphabetical order, wrapping around. */
     private static Query.ProbePublishedPorts probeQuery(World world, Map<String, AddressReport> peers) {
-        AddressTracking addressState = world.addressTracking();
+        AddressTracking local = world.addressTracking();
         // AddressPolicy requests no probes before the agent has registered its name.
-        String localName = addressState.agentName().orElseThrow();
-        return new Query.ProbePublishedPorts(peers.entrySet().stream()
+        String localName = local.agentName().orElseThrow();
+        List<Target> others = peers.entrySet().stream()
                 .filter(peer -> !peer.getValue().routers().isEmpty())
                 // The peers are sorted by name. This stable sort moves those before this host to the end.
                 .sorted(Comparator.comparing(peer -> peer.getKey().compareTo(localName) < 0))
                 .limit(PROBERS_PER_HOST)
-                .flatMap(peer ->
-                        targets(peer.getValue(), addressState.expectedPorts().orElse(List.of())))
-                .toList());
+                .flatMap(peer -> targets(peer.getValue(), local.comparedPorts()))
+                .toList();
+        List<Integer> meshPorts =
+                local.report().paths().map(ClientPaths::meshPorts).orElse(List.of());
+        List<Integer> ownPorts = Stream.concat(local.comparedPorts().stream(), meshPorts.stream())
+                .toList();
+        return new Query.ProbePublishedPorts(
+                others, targets(local.report(), ownPorts).toList(), meshPorts);
     }
 
-    /** Returns a peer's addresses in the networks of the virtual addresses, which is where clients connect. */
-    private static Stream<Query.ProbePublishedPorts.Target> targets(AddressReport peer, List<Integer> clusterPorts) {
+    /** Returns a host's addresses in the networks of the virtual addresses, which is where clients connect. */
+    private static Stream<Target> targets(AddressReport host, List<Integer> clusterPorts) {
         Set<Integer> ports = new TreeSet<>(clusterPorts);
-        ports.addAll(AddressReport.limitPorts(peer.claims().stream().flatMap(claim -> claim.ports().stream())));
+        ports.addAll(AddressReport.limitPorts(host.claims().stream().flatMap(claim -> claim.ports().stream())));
         if (ports.isEmpty()) {
             return Stream.empty();
         }
-        return peer.routers().stream()
-                .flatMap(router -> router.hostAddress().stream())
-                .distinct()
-                .filter(address -> AdvertiseAddress.parseLiteral(address).isPresent())
-                .limit(AddressReport.MAX_PORT_PROBES / PROBERS_PER_HOST)
-                .map(address -> new Query.ProbePublishedPorts.Target(address, List.copyOf(ports)));
+        return host.hostAddresses()
+                .limit(AddressReport.MAX_PORT_PROBES / (PROBERS_PER_HOST + 1))
+                .map(address -> new Target(address, List.copyOf(ports)));
+    }
+
+    Optional<ClientPaths> paths() {
+        return paths;
     }
 
     /** Returns the ports that count for an address that no container claims, if they are known. */
     Optional<List<Integer>> clusterPorts() {
-        return clusterPorts;
+        return paths.map(ClientPaths::ports);
     }
 
     List<PortProbeResult> localProbeResults() {
@@ -185,7 +194,7 @@ final class PortRanking {
         return debounce(latest, missingPorts, worseSince, betterThanMaster, previous);
     }
 
-    /** Returns the ports that are closed on this host, but open on a better peer that could take the address. */
+    /** Returns the ports that fail on this host, but work on a better peer that could take the address. */
     private List<Integer> findMissingPorts(Router router, List<Integer> ports) {
         ProbedPorts local = portsOf(localName, router);
         SortedSet<Integer> missingPorts = new TreeSet<>();
@@ -248,7 +257,7 @@ final class PortRanking {
     }
 
     /** Returns whether an update is replacing this host's task at one of the ports. */
-    boolean isUpdatingHere(List<Integer> ports) {
+    private boolean isUpdatingHere(List<Integer> ports) {
         return ports.stream().anyMatch(port -> isUpdating(localName, port));
     }
 
@@ -265,35 +274,69 @@ final class PortRanking {
         return !addresses.isEmpty() && !addresses.contains(router.address());
     }
 
-    /** Merges all probe results for a host. A host that has no address in the network has no results. */
-    private ProbedPorts portsOf(String host, Router router) {
-        Optional<String> hostAddress = reportOf(host).hostAddress(router.address());
-        Set<Integer> open = new HashSet<>();
-        Set<Integer> closed = new HashSet<>();
-        for (PortProbeResult result : allResults) {
-            if (hostAddress.equals(Optional.of(result.hostAddress()))) {
-                open.addAll(result.openPorts());
-                closed.addAll(result.closedPorts());
-            }
+    /** Returns why the ports count as failed on this host, to be followed by their numbers. */
+    String describeFailure(Router router, List<Integer> ports) {
+        if (isUpdatingHere(ports)) {
+            return "an update is replacing its task at ";
         }
-        closed.addAll(open);
-        open.removeIf(port -> isUpdating(host, port) || servesOtherAddress(host, port, router));
-        // One successful probe is enough, because the other prober may be at fault.
-        closed.removeAll(open);
-        return new ProbedPorts(open, closed);
+        Optional<PortOutcome> outcome =
+                router.hostAddress().map(address -> outcomes.get(new Endpoint(address, ports.getFirst())));
+        return switch (outcome.orElse(PortOutcome.SILENT)) {
+            case PLACEHOLDER -> "Docker's firewall rules are gone for ";
+            case LOSSY, OPEN -> "many connections fail at ";
+            case REFUSED, SILENT -> "the other hosts get no answer at ";
+        };
     }
 
-    /** The probed ports of one host. A port that is in neither set has not been probed. */
-    private record ProbedPorts(Set<Integer> open, Set<Integer> closed) {
+    /** Grades the probed ports of a host. A host that has no address in the network has no results. */
+    private ProbedPorts portsOf(String host, Router router) {
+        Optional<String> hostAddress = reportOf(host).hostAddress(router.address());
+        Map<Integer, Grade> grades = new HashMap<>();
+        outcomes.forEach((port, outcome) -> {
+            if (hostAddress.equals(Optional.of(port.host()))) {
+                boolean serves = outcome.answers()
+                        && !isUpdating(host, port.port())
+                        && !servesOtherAddress(host, port.port(), router);
+                grades.put(port.port(), serves ? gradeOfOpen(port) : Grade.CLOSED);
+            }
+        });
+        return new ProbedPorts(grades);
+    }
+
+    private Grade gradeOfOpen(Endpoint port) {
+        return world.measurements()
+                .failuresOf(port)
+                .map(failures -> failures.isLossy() ? Grade.LOSSY : Grade.FAILED_LATELY)
+                .orElse(Grade.CLEAN);
+    }
+
+    private enum Grade {
+        CLEAN,
+        FAILED_LATELY,
+        LOSSY,
+        CLOSED;
+
+        /** Losses in the mesh hit all hosts, which reach the threshold one by one. So only a clean port beats them. */
+        boolean beats(Grade other) {
+            return other == CLOSED ? this != CLOSED : other == LOSSY && this == CLEAN;
+        }
+    }
+
+    /** The grades of one host's ports. A port without a grade has not been probed. */
+    private record ProbedPorts(Map<Integer, Grade> grades) {
+
         boolean covers(List<Integer> ports) {
-            return ports.stream().allMatch(port -> open.contains(port) || closed.contains(port));
+            return grades.keySet().containsAll(ports);
         }
 
-        /** Returns the given ports that are open on this host and closed on the other host. */
+        /** Returns the given ports that work better on this host than on the other host. */
         List<Integer> advantagesOver(ProbedPorts other, List<Integer> ports) {
             return ports.stream()
-                    .filter(open::contains)
-                    .filter(other.closed::contains)
+                    .filter(port -> {
+                        Grade here = grades.get(port);
+                        Grade there = other.grades.get(port);
+                        return here != null && there != null && here.beats(there);
+                    })
                     .toList();
         }
 

@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.peer.AddressReport.Claim;
 import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
 import dev.holdfast.swarm.core.peer.AddressReport.Router;
-import dev.holdfast.swarm.core.world.AddressTracking;
+import dev.holdfast.swarm.core.world.Measurements;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 public record ServiceAddress(String address, Optional<String> service, List<String> holders, List<String> ready) {
     /** Returns the status of every claimable address, based on the reports of this host and its reachable peers. */
     public static List<ServiceAddress> listAll(World world) {
-        Map<String, AddressReport> reports = reportsByHost(world);
+        Map<String, AddressReport> reports = Measurements.reports(world);
         return world.addressTracking().routers().stream()
                 .filter(router -> router.kind() != Kind.CONFIGURED)
                 .map(Router::address)
@@ -41,7 +41,7 @@ public record ServiceAddress(String address, Optional<String> service, List<Stri
 
     /** Returns the claims that containers on any host have on the address. */
     public static Stream<Claim> claimsOn(World world, String address) {
-        return reportsByHost(world).values().stream()
+        return Measurements.reports(world).values().stream()
                 .flatMap(host -> host.claims().stream())
                 .filter(claim -> claim.address().equals(address));
     }
@@ -50,13 +50,6 @@ public record ServiceAddress(String address, Optional<String> service, List<Stri
         List<String> names =
                 claimsOn(world, address).map(Claim::service).distinct().sorted().toList();
         return names.isEmpty() ? Optional.empty() : Optional.of(Excerpt.join(", ", names));
-    }
-
-    private static Map<String, AddressReport> reportsByHost(World world) {
-        Map<String, AddressReport> reports = AddressPolicy.peerReports(world);
-        AddressTracking local = world.addressTracking();
-        local.agentName().ifPresent(name -> reports.put(name, local.report()));
-        return reports;
     }
 
     private static List<String> hostsMatching(Map<String, AddressReport> reports, Predicate<AddressReport> condition) {

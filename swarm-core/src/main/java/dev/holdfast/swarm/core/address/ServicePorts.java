@@ -1,15 +1,19 @@
 package dev.holdfast.swarm.core.address;
 
 import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmService.PublishedPort;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AddressReport.ClientPaths;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
 import dev.holdfast.swarm.core.peer.AddressReport.UpdatingPort;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Measurements;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
 import java.util.Optional;
@@ -18,25 +22,42 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Reads from the Swarm's services which ports {@link PortRanking} compares for an address that no container claims. */
+/** Reads from the Swarm's services what the hosts measure, and which ports {@link PortRanking} compares. */
 final class ServicePorts {
     private static final Set<Integer> WEB_PORTS = Set.of(80, 443);
 
     private ServicePorts() {}
 
-    /** Returns the ports to compare, from the freshest source. Only a manager with a leader can list the services. */
-    static Optional<List<Integer>> compared(World world) {
+    /** Returns the paths from the freshest source. Only a manager with a leader can list the services. */
+    static Optional<ClientPaths> paths(World world) {
         if (world.workload().isPresent()) {
-            return Optional.of(choose(world));
+            return Optional.of(read(world, world.workload().get()));
         }
         List<AgentReport> peers = world.peerReports(KnownPeers.PRESENCE_TIMEOUT);
         return firstReported(peers.stream().filter(AgentReport::seesLeader))
-                .or(world.addressTracking()::expectedPorts)
+                .or(world.addressTracking().report()::paths)
                 .or(() -> firstReported(peers.stream()));
     }
 
-    private static Optional<List<Integer>> firstReported(Stream<AgentReport> peers) {
-        return peers.flatMap(peer -> peer.serving().ports().stream()).findFirst();
+    private static Optional<ClientPaths> firstReported(Stream<AgentReport> peers) {
+        return peers.flatMap(peer -> peer.serving().paths().stream()).findFirst();
+    }
+
+    private static ClientPaths read(World world, Workload workload) {
+        List<Integer> compared = choose(world);
+        List<Integer> mesh = workload.services().stream()
+                .filter(SwarmService::wantsTasks)
+                .flatMap(service -> service.ports().stream())
+                .filter(port -> port.ingress() && port.protocol().equals("tcp"))
+                .map(PublishedPort::port)
+                .toList();
+        // A firewall reload wipes the rules of all ports, so one port shows it for those that are not compared.
+        List<Integer> meshPorts = Stream.concat(
+                        mesh.stream().filter(compared::contains), mesh.stream().min(Integer::compare).stream())
+                .toList();
+        Optional<Integer> overlayPort =
+                world.cluster().filter(_ -> workload.usesOverlay()).map(ClusterFacts::overlayPort);
+        return new ClientPaths(compared, meshPorts, overlayPort);
     }
 
     /** Chooses the ports of a web server. Without one, it chooses those that should answer on every node. */
@@ -66,7 +87,7 @@ final class ServicePorts {
 
     /** Returns the compared ports that the service publishes in host mode. */
     static List<PublishedPort> comparedInHostMode(SwarmService service, World world) {
-        return world.addressTracking().expectedPorts().orElse(List.of()).stream()
+        return world.addressTracking().comparedPorts().stream()
                 .map(port -> new PublishedPort("tcp", port, /* ingress= */ false))
                 .filter(port -> service.ports().contains(port) && !claimsAddress(service, world))
                 .toList();
@@ -79,7 +100,7 @@ final class ServicePorts {
                 .flatMap(service -> comparedInHostMode(service, world).stream())
                 .distinct()
                 .flatMap(port -> nodesBetweenTasks(port, world)
-                        .flatMap(node -> agentOn(node, world).stream())
+                        .flatMap(node -> Measurements.agentOn(node, world).stream())
                         .map(agent -> new UpdatingPort(agent, port.port())))
                 .toList();
     }
@@ -106,15 +127,5 @@ final class ServicePorts {
                 .filter(node -> !servingNodes.contains(node))
                 .distinct()
                 .sorted();
-    }
-
-    private static Optional<String> agentOn(String node, World world) {
-        if (world.nodeId().equals(Optional.of(node))) {
-            return world.addressTracking().agentName();
-        }
-        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                .filter(peer -> peer.nodeId().equals(Optional.of(node)))
-                .map(AgentReport::agent)
-                .findFirst();
     }
 }

@@ -28,6 +28,12 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
         OVERLAY,
         /** Whether a published port answers on a node that should serve it. */
         PORT,
+        /** Whether the packets to a published port get any reply. If not, the fault is on their way to the task. */
+        FORWARDING,
+        /** Whether a node has Docker's firewall rule for a published port. */
+        RULES,
+        /** Whether the packets of the overlay networks get through between two nodes. */
+        PACKETS,
         /** Whether a local container is unpaused and attached to its networks. */
         CONTAINER
     }
@@ -61,6 +67,10 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
 
     public static CheckResult notChecked(Kind kind, String text) {
         return new CheckResult(kind, Optional.empty(), Optional.empty(), State.NOT_CHECKED, "not checked: " + text);
+    }
+
+    public static CheckResult notKnownYet(Kind kind, String text) {
+        return new CheckResult(kind, Optional.empty(), Optional.empty(), State.NOT_KNOWN_YET, text);
     }
 
     /** Returns whether the check passed or was skipped. */

@@ -16,4 +16,12 @@ import java.util.Optional;
  *     the CA again
  */
 public record ClusterFacts(
-        String id, boolean autolock, int dataPathPort, Optional<String> trustRoot, long forceRotate) {}
+        String id, boolean autolock, int dataPathPort, Optional<String> trustRoot, long forceRotate) {
+
+    public static final int DEFAULT_OVERLAY_PORT = 4789;
+
+    /** Returns the UDP port that the overlay networks use. */
+    public int overlayPort() {
+        return dataPathPort == 0 ? DEFAULT_OVERLAY_PORT : dataPathPort;
+    }
+}

@@ -5,7 +5,6 @@ import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.Claimant.State;
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.Claim;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
@@ -115,7 +114,7 @@ public final class AddressFindings {
                 List.of("Publish the same ports, or give each service its own address.")));
     }
 
-    /** Checks this host's VRRP instance for one address: whether it can run, and whether this host's ports answer. */
+    /** Checks this host's VRRP instance for one address: whether it can run, and whether its container answers. */
     private static Stream<Finding> checkRouter(Router router, String host, World world) {
         AddressTracking local = world.addressTracking();
 
@@ -132,7 +131,7 @@ public final class AddressFindings {
         AddressTracking.Assessment assessment = local.assessments().get(router.address());
         if (assessment == null
                 || !hasLastingPortFailure(assessment.portStatus(), world)
-                || !isExpectedToServe(router, assessment, world)) {
+                || local.report().claimStateFor(router.address()) != State.READY) {
             return Stream.empty();
         }
         return Stream.of(new Finding(
@@ -150,35 +149,6 @@ public final class AddressFindings {
                 && !ports.missingPorts().isEmpty();
         boolean inGracePeriod = ports.since().isYoungerThan(PORT_GRACE_PERIOD, world.now());
         return otherHostServesMorePorts && !inGracePeriod;
-    }
-
-    /** Returns whether the unreachable ports should answer on this host. */
-    private static boolean isExpectedToServe(Router router, AddressTracking.Assessment assessment, World world) {
-        if (assessment.lastClaimed().isPresent()) {
-            // The address follows containers, whose ports answer only where one is ready.
-            return world.addressTracking().report().claimStateFor(router.address()) == State.READY;
-        }
-        // Only a manager with a leader knows where the tasks belong.
-        return assessment.portStatus().missingPorts().stream()
-                .anyMatch(port -> services(world).anyMatch(service -> shouldAnswerHere(service, port, world)));
-    }
-
-    private static boolean shouldAnswerHere(SwarmService service, int port, World world) {
-        if (service.ports().contains(new SwarmService.PublishedPort("tcp", port, /* ingress= */ true))) {
-            return true;
-        }
-        return service.ports().contains(new SwarmService.PublishedPort("tcp", port, /* ingress= */ false))
-                && service.addressLabel().isEmpty()
-                && world.workload().stream()
-                        .flatMap(workload -> workload.tasks().stream())
-                        .filter(task -> task.serviceId().equals(service.id())
-                                && task.nodeId().equals(world.nodeId()))
-                        .anyMatch(task -> service.updating() ? hasHadTimeToListen(task, world) : task.isWanted());
-    }
-
-    private static boolean hasHadTimeToListen(SwarmTask task, World world) {
-        return task.isRunning()
-                && task.timestamp().plus(PORT_GRACE_PERIOD).isBefore(world.now().wall());
     }
 
     private static Stream<Finding> checkContainer(Claimant container, Set<String> allowed, String host) {

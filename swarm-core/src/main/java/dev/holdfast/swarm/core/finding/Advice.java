@@ -66,6 +66,10 @@ public final class Advice {
             case NODE_NOT_REMOVED -> "Demote and remove that node on a manager.";
             case NETWORK_BROKEN ->
                 "If that host is up, allow ports 7946 (TCP and UDP) and 4789 (UDP) between the hosts. If they are open, restart Docker on that host.";
+            case DOCKER_RULES_MISSING -> "Restart Docker on that host.";
+            case OVERLAY_PACKETS_LOST ->
+                "Run sudo holdfast doctor on that host: it prints the command that lets them pass.";
+            case SUBNET_OVERLAP -> "Make that network anew, with another subnet.";
             case SERVICES_DEGRADED -> "Find out what keeps its tasks from running.";
             case SERVICE_UNREACHED, PORTS_UNREACHABLE ->
                 "Check that the service listens on its port, and that no firewall blocks it.";

@@ -93,6 +93,12 @@ public enum FindingCode implements LabelledEnum {
     NODE_DOWN(Severity.ERROR),
     /** A node's part of the overlay networks is dead, or cut off from the rest. */
     NETWORK_BROKEN(Severity.ERROR),
+    /** A host has lost Docker's firewall rules, usually in a reload of its firewall. */
+    DOCKER_RULES_MISSING(Severity.ERROR),
+    /** The packets of the overlay networks don't get through between two hosts. */
+    OVERLAY_PACKETS_LOST(Severity.ERROR),
+    /** An overlay network uses addresses of the hosts' own network. */
+    SUBNET_OVERLAP(Severity.ERROR),
     /** A service runs, but clients don't reach it by its port or its name. */
     SERVICE_UNREACHED(Severity.ERROR),
     /** A service lacks tasks. */
@@ -113,7 +119,7 @@ public enum FindingCode implements LabelledEnum {
     DATA_LEFT_BEHIND(Severity.ERROR),
     /** A port in host mode does not answer on the host that holds the virtual addresses. */
     PORT_NOT_AT_VIP(Severity.WARNING),
-    /** A host gives up an address, because published ports answer only on other hosts. */
+    /** A host gives up an address, because the container that claims it answers only on other hosts. */
     PORTS_UNREACHABLE(Severity.WARNING),
     /** A label names an address that the administrator has not allowed. */
     ADDRESS_NOT_ALLOWED(Severity.WARNING),

@@ -9,25 +9,30 @@ import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_DROPPED;
 import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_MAY_BE_DROPPED;
 import static dev.holdfast.swarm.core.finding.FindingCode.DATA_PINNED;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
+import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_RULES_MISSING;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_MISSING;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_REFUSED;
 import static dev.holdfast.swarm.core.finding.FindingCode.DUPLICATE_NAME;
+import static dev.holdfast.swarm.core.finding.FindingCode.FIREWALL_DROPS;
 import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_BY_OTHERS;
 import static dev.holdfast.swarm.core.finding.FindingCode.HEALING_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_NOT_JOINED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
+import static dev.holdfast.swarm.core.finding.FindingCode.LARGE_PACKETS_LOST;
 import static dev.holdfast.swarm.core.finding.FindingCode.NETWORK_BROKEN;
 import static dev.holdfast.swarm.core.finding.FindingCode.NOBODY_TAKES_OVER;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DRAINED;
 import static dev.holdfast.swarm.core.finding.FindingCode.NO_MANAGER_MAY_FAIL;
+import static dev.holdfast.swarm.core.finding.FindingCode.OVERLAY_PACKETS_LOST;
 import static dev.holdfast.swarm.core.finding.FindingCode.PORTS_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.QUORUM_OVERRULED;
 import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_REFUSED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_DEGRADED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_UNKNOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHED;
+import static dev.holdfast.swarm.core.finding.FindingCode.SUBNET_OVERLAP;
 import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NODE_UNHEALTHY;
 import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NO_LEADER;
 import static dev.holdfast.swarm.core.finding.FindingCode.TWO_LEADERS;
@@ -129,6 +134,13 @@ public final class RootCauses {
             new Link(Set.of(CHANGES_DROPPED, QUORUM_OVERRULED), Match.ALWAYS, FORCED_BY_OTHERS),
             new Link(Set.of(FORCED_BY_OTHERS), Match.ALWAYS, NO_MANAGER_MAY_FAIL),
             // Services.
+            new Link(Set.of(FIREWALL_DROPS, LARGE_PACKETS_LOST), Match.ALWAYS, OVERLAY_PACKETS_LOST),
+            new Link(Set.of(SUBNET_OVERLAP), Match.ALWAYS, SERVICE_UNREACHED, NETWORK_BROKEN, PORTS_UNREACHABLE),
+            new Link(
+                    Set.of(DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST),
+                    Match.ALWAYS,
+                    SERVICE_UNREACHED,
+                    PORTS_UNREACHABLE),
             new Link(Set.of(NETWORK_BROKEN), Match.ALWAYS, SERVICE_UNREACHED, REPAIR_REFUSED),
             new Link(Set.of(SERVICES_DEGRADED), Match.SAME_SUBJECT, SERVICE_UNREACHED),
             new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, REPAIR_REFUSED),

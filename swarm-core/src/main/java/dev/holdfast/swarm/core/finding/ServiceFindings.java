@@ -14,10 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Turns the failed checks of {@link ServiceHealth} into {@link Finding}s, merging the failures of the same kind
- * for each node or service. Also includes the warning of {@link HostModePorts}.
+ * for each node or service. Also includes {@link HostModePorts} and {@link SubnetOverlap}.
  */
 public final class ServiceFindings {
 
@@ -34,34 +35,47 @@ public final class ServiceFindings {
         }
         List<Finding> findings = new ArrayList<>(mergeFaults(health.get(), snapshot.get(), world, host));
         HostModePorts.check(world, snapshot.get(), host).ifPresent(findings::add);
+        findings.addAll(SubnetOverlap.check(world, health.get()));
         return List.copyOf(findings);
     }
 
     private static List<Finding> mergeFaults(ServiceHealth health, SwarmSnapshot snapshot, World world, String host) {
-        Map<Key, List<String>> messagesByKey = new LinkedHashMap<>();
-        for (CheckResult fault : health.faults()) {
-            Key key = keyOf(fault, snapshot, host);
-            messagesByKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(fault.text());
-        }
+        Map<Key, List<CheckResult>> faultsByKey = health.faults().stream()
+                .collect(Collectors.groupingBy(
+                        fault -> keyOf(fault, snapshot, host), LinkedHashMap::new, Collectors.toList()));
         List<Finding> findings = new ArrayList<>();
-        messagesByKey.forEach(
-                (key, messages) -> findings.add(toFinding(key, "Seen: " + Excerpt.join("; ", messages) + ".", world)));
+        faultsByKey.forEach((key, faults) -> findings.add(toFinding(key, faults, world)));
         return findings;
     }
 
-    private static Finding toFinding(Key key, String detail, World world) {
+    private static Finding toFinding(Key key, List<CheckResult> faults, World world) {
+        String detail = "Seen: "
+                + Excerpt.join(
+                        "; ", faults.stream().map(CheckResult::text).distinct().toList()) + ".";
         FindingCode code = key.code();
         String name = key.subject();
         return switch (code) {
             case SERVICES_UNKNOWN ->
-                new Finding(code, name, "Some services are starting, or have not reported yet", detail, List.of());
+                new Finding(code, name, "Some services are starting, or have not been checked yet", detail, List.of());
             case NODE_DOWN ->
                 new Finding(code, name, "The Swarm's leader does not hear Docker on " + name, Advice.remedy(code));
             case NETWORK_BROKEN ->
                 new Finding(code, name, "The overlay networks don't work on " + name, detail, Advice.remedy(code));
-            // The subject may also be a container that belongs to no service.
-            case SERVICE_UNREACHED ->
-                new Finding(code, name, name + " can't be reached", detail, "docker ps --all --filter name=" + name);
+            case DOCKER_RULES_MISSING ->
+                new Finding(
+                        code,
+                        name,
+                        "Docker's firewall rules are gone on " + name,
+                        detail,
+                        "sudo systemctl restart docker   # on " + name + ", and after each reload of its firewall");
+            case OVERLAY_PACKETS_LOST ->
+                new Finding(
+                        code,
+                        name,
+                        "Services on " + name + " don't reach those on other hosts",
+                        detail,
+                        "sudo holdfast doctor   # on " + name + ": it prints the command that lets the packets pass");
+            case SERVICE_UNREACHED -> unreached(name, faults, detail, world);
             default ->
                 name.equals(Finding.SWARM)
                         ? new Finding(
@@ -77,6 +91,29 @@ public final class ServiceFindings {
                                 detail,
                                 "docker service ps --no-trunc " + name);
         };
+    }
+
+    /** The subject may also be a container that belongs to no service. */
+    private static Finding unreached(String name, List<CheckResult> faults, String detail, World world) {
+        List<String> hosts = faults.stream()
+                .flatMap(fault -> fault.nodeId().flatMap(world::node).stream())
+                .map(SwarmNode::name)
+                .distinct()
+                .sorted()
+                .toList();
+        boolean everywhere = hosts.size() > 1
+                && hosts.size()
+                        == world.nodes().stream().filter(SwarmNode::isReady).count();
+        String where = everywhere ? " on every host" : " on " + Excerpt.join(", ", hosts);
+        String title = hosts.isEmpty() ? name + " can't be reached" : "Connections to " + name + " fail" + where;
+        if (faults.stream().noneMatch(fault -> fault.kind() == CheckResult.Kind.FORWARDING)) {
+            return new Finding(
+                    FindingCode.SERVICE_UNREACHED, name, title, detail, "sudo docker ps --all --filter name=" + name);
+        }
+        return new Finding(FindingCode.SERVICE_UNREACHED, name, title, detail, """
+                sudo sysctl net.ipv4.ip_forward   # there: it must be 1
+                sudo nsenter --net=/run/docker/netns/ingress_sbox sysctl net.ipv4.ip_forward   # must be 1 too, for a port in the mesh
+                sudo iptables -S DOCKER-USER; sudo nft list ruleset   # no rule may drop forwarded packets""");
     }
 
     private static boolean hasRunningTask(String name, World world) {
@@ -105,7 +142,9 @@ public final class ServiceFindings {
             case NODE -> new Key(FindingCode.NODE_DOWN, host);
             case TASKS, PORT_WITHOUT_TASK -> new Key(FindingCode.SERVICES_DEGRADED, service);
             case NETWORK, OVERLAY -> new Key(FindingCode.NETWORK_BROKEN, host);
-            case PORT, CONTAINER -> new Key(FindingCode.SERVICE_UNREACHED, service);
+            case RULES -> new Key(FindingCode.DOCKER_RULES_MISSING, host);
+            case PACKETS -> new Key(FindingCode.OVERLAY_PACKETS_LOST, host);
+            case PORT, FORWARDING, CONTAINER -> new Key(FindingCode.SERVICE_UNREACHED, service);
         };
     }
 }

@@ -1,9 +1,14 @@
 package dev.holdfast.swarm.core.peer;
 
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -13,37 +18,42 @@ import java.util.stream.Stream;
  *
  * @param routers the virtual addresses that the host knows
  * @param claims the addresses that the host's containers claim by label
- * @param ports the TCP ports by which the hosts are compared, as the host last learned them
+ * @param paths what the hosts measure, as the host last learned it
  * @param updatingPorts the ports that an update is taking out of service; known only with a Swarm leader
- * @param portProbes the results of this host's probes of other hosts' ports
+ * @param portProbes the results of this host's probes of ports
+ * @param overlayProbes the results of this host's tests of the overlay, by the name of the other agent
  */
 public record AddressReport(
         List<Router> routers,
         List<Claim> claims,
-        Optional<List<Integer>> ports,
+        Optional<ClientPaths> paths,
         List<UpdatingPort> updatingPorts,
-        List<PortProbeResult> portProbes) {
+        List<PortProbeResult> portProbes,
+        Map<String, OverlayOutcome> overlayProbes) {
     /** The report of an agent that does not monitor Docker. */
     public static final AddressReport EMPTY =
-            new AddressReport(List.of(), List.of(), Optional.empty(), List.of(), List.of());
+            new AddressReport(List.of(), List.of(), Optional.empty(), List.of(), List.of(), Map.of());
     /** The maximum number of routers, and of claims. */
     public static final int MAX_ADDRESSES = 64;
     /** The maximum number of ports that are considered for one address. */
     public static final int MAX_PORTS = 16;
 
-    /** The maximum number of host addresses that one host probes. */
-    public static final int MAX_PORT_PROBES = 8;
+    /** The maximum number of host addresses that one host probes, including its own. */
+    public static final int MAX_PORT_PROBES = 12;
+
+    /** The maximum number of hosts with which one host tests the overlay. */
+    public static final int MAX_OVERLAY_PROBES = 16;
 
     public AddressReport {
         routers = routers.stream().limit(MAX_ADDRESSES).toList();
         claims = claims.stream().limit(MAX_ADDRESSES).toList();
-        ports = ports.map(list -> limitPorts(list.stream()));
         updatingPorts = updatingPorts.stream().limit(MAX_PORTS).toList();
+        portProbes = portProbes.stream().limit(MAX_PORT_PROBES).toList();
     }
 
     /** Returns the lowest {@value #MAX_PORTS} distinct valid ports, in ascending order. */
     public static List<Integer> limitPorts(Stream<Integer> ports) {
-        return ports.filter(port -> port > 0 && port <= 65_535)
+        return ports.filter(AddressReport::isPort)
                 .distinct()
                 .sorted()
                 .limit(MAX_PORTS)
@@ -75,6 +85,14 @@ public record AddressReport(
                 .filter(router -> router.address().equals(address))
                 .findFirst()
                 .flatMap(Router::hostAddress);
+    }
+
+    /** Returns the host's own addresses in the networks of all its virtual addresses. */
+    public Stream<String> hostAddresses() {
+        return routers.stream()
+                .flatMap(router -> router.hostAddress().stream())
+                .distinct()
+                .filter(address -> AdvertiseAddress.parseLiteral(address).isPresent());
     }
 
     /**
@@ -130,6 +148,31 @@ public record AddressReport(
     /** A host-mode port on an agent's host, whose task a rolling update is replacing. */
     public record UpdatingPort(String agent, int port) {}
 
-    /** The ports that did and did not accept a connection at one address of another host. */
-    public record PortProbeResult(String hostAddress, List<Integer> openPorts, List<Integer> closedPorts) {}
+    /**
+     * The paths from clients to the Swarm's services. Only a manager with a leader can list them, so the agents pass
+     * them on.
+     *
+     * @param ports the TCP ports by which the hosts are compared
+     * @param meshPorts those of them that are in the ingress mesh, and one more of the mesh that stands for the rest
+     * @param overlayPort the UDP port of the overlay networks; empty if no service uses one
+     */
+    public record ClientPaths(List<Integer> ports, List<Integer> meshPorts, Optional<Integer> overlayPort) {
+        public ClientPaths {
+            ports = limitPorts(ports.stream());
+            meshPorts = limitPorts(meshPorts.stream());
+            overlayPort = overlayPort.filter(AddressReport::isPort);
+        }
+    }
+
+    /** The outcome of each probed port at one address of a host. */
+    public record PortProbeResult(String hostAddress, Map<Integer, PortOutcome> ports) {
+        public PortProbeResult {
+            ports = new TreeMap<>(ports);
+            ports.keySet().removeIf(port -> !isPort(port));
+        }
+    }
+
+    private static boolean isPort(int number) {
+        return number > 0 && number <= 65_535;
+    }
 }

@@ -4,14 +4,21 @@ import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.CheckResult.Kind;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.Overlay;
+import dev.holdfast.swarm.core.cluster.OverlayNetwork;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.world.Measurements;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -19,8 +26,8 @@ import java.util.stream.Collectors;
 /**
  * Checks the overlay networks for {@link ServiceHealth}. Docker daemons share the state of these networks by
  * gossip, on port 7946. The checks are whether each node's gossip port is open, whether this daemon gossips with
- * all other nodes, and whether its load balancers still work. They use only data from the Docker daemons, so an
- * application container cannot influence them.
+ * all other nodes, whether its load balancers still work, and whether test packets get through. An application
+ * container cannot influence them.
  */
 public final class NetworkCheck {
 
@@ -37,6 +44,40 @@ public final class NetworkCheck {
         checks.addAll(checkLoadBalancersAndPeers(world, snapshot, reachableNodeIds.orElse(Set.of())));
         if (reachableNodeIds.isPresent()) {
             checks.addAll(checkOtherGossipPorts(snapshot, reachableNodeIds.get()));
+        }
+        return checks;
+    }
+
+    /** Judges the test packets between the agents. A dead link is blamed on the end that has more of them. */
+    static List<CheckResult> checkPackets(World world, SwarmSnapshot snapshot) {
+        boolean largePacketsMatter = world.successfulResult(new Query.ListOverlayNetworks())
+                .filter(networks -> networks.stream().noneMatch(OverlayNetwork::hasOwnMtu))
+                .isPresent();
+        Map<String, AddressReport> reports = Measurements.reports(world);
+        Map<String, Map<String, OverlayOutcome>> links = new HashMap<>();
+        reports.keySet().forEach(agent -> links.put(agent, Measurements.overlayLinks(agent, reports)));
+        List<CheckResult> checks = new ArrayList<>();
+        for (SwarmNode node : snapshot.nodes()) {
+            String host = Measurements.agentOn(node.id(), world).orElse("");
+            Map<String, OverlayOutcome> own = links.getOrDefault(host, Map.of());
+            own.forEach((peer, outcome) -> {
+                int excess = Collections.frequency(own.values(), outcome)
+                        - Collections.frequency(
+                                links.getOrDefault(peer, Map.of()).values(), outcome);
+                if (excess < 0 || (excess == 0 && host.compareTo(peer) > 0)) {
+                    return;
+                }
+                String packets = "overlay packets between " + host + " and " + peer;
+                switch (outcome) {
+                    case ARRIVES -> {}
+                    case PENDING -> checks.add(CheckResult.notKnownYet(Kind.PACKETS, packets + " are being tested"));
+                    case UNTESTED -> checks.add(CheckResult.notChecked(Kind.PACKETS, packets));
+                    case LOST -> checks.add(CheckResult.ofNode(Kind.PACKETS, node.id(), false, packets + " are lost"));
+                    case LARGE_LOST ->
+                        checks.add(CheckResult.ofNode(
+                                Kind.PACKETS, node.id(), !largePacketsMatter, "large " + packets + " are lost"));
+                }
+            });
         }
         return checks;
     }

@@ -2,92 +2,128 @@ package dev.holdfast.swarm.core.services;
 
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.CheckResult.Kind;
+import dev.holdfast.swarm.core.cluster.CheckResult.State;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmService.PublishedPort;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.Measurements;
+import dev.holdfast.swarm.core.world.PortFailures;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
- * A connection test to perform: one published port of a service, on one node that should serve the port. A
- * sensor makes the connection and converts its {@link Outcome} with {@link #result}.
+ * One published port of a service, on one node that should serve it. {@link #checkAll} judges these by the
+ * {@link Measurements}.
  *
  * @param service the name of the service
- * @param runningTasks the number of the service's running tasks on all nodes
+ * @param endpoint where the port is probed: in the network of the virtual address if the node has an agent
+ * @param newestStart when the newest of the tasks behind the port began to run
  */
-public record PortCheck(String service, SwarmService.PublishedPort port, SwarmNode node, int runningTasks) {
+public record PortCheck(String service, PublishedPort port, SwarmNode node, Endpoint endpoint, Instant newestStart) {
 
-    /** What a client experiences when it connects to the port. */
-    public enum Outcome {
-        ACCEPTS("accepts connections"),
-        UNREACHABLE("does not answer"),
-        LOSSY("answers only some connections"),
-        NOT_FORWARDED("does not lead to the service, because Docker's firewall rule is gone; restart Docker there");
+    /** How long the program in a new task may take to listen. */
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
-        private final String text;
+    /** Failures that begin this soon after a task's start belong to that start. The clocks may differ a little. */
+    private static final Duration START_MARGIN = Duration.ofSeconds(15);
 
-        Outcome(String text) {
-            this.text = text;
-        }
-    }
-
-    /**
-     * Lists the tests for all running services: an ingress port on every ready node, and a host-mode port on the
-     * nodes that run a task.
-     */
-    public static List<PortCheck> listAll(SwarmSnapshot snapshot, Workload workload) {
+    /** Lists an ingress port on every ready node, and a host-mode port on the nodes that run a task. */
+    public static List<PortCheck> listAll(World world, SwarmSnapshot snapshot, Workload workload) {
         var tasksOf = SwarmTask.byService(TaskCheck.runningTasks(snapshot, workload));
+        Map<String, AddressReport> reports = Measurements.reports(world);
         List<PortCheck> checks = new ArrayList<>();
-        for (SwarmService service : workload.services()) {
-            List<String> taskNodeIds = tasksOf.apply(service).stream()
-                    .flatMap(task -> task.nodeId().stream())
-                    .toList();
-            for (SwarmService.PublishedPort port : service.ports()) {
-                for (SwarmNode node : snapshot.nodes()) {
-                    boolean serves = port.ingress() ? !taskNodeIds.isEmpty() : taskNodeIds.contains(node.id());
-                    if (serves && node.isReady() && node.hostAddress().isPresent()) {
-                        checks.add(new PortCheck(service.name(), port, node, taskNodeIds.size()));
-                    }
+        for (SwarmNode node : snapshot.nodes()) {
+            Optional<String> address = Measurements.agentOn(node.id(), world)
+                    .map(reports::get)
+                    .flatMap(report -> report.hostAddresses().findFirst())
+                    .or(node::hostAddress);
+            if (!node.isReady() || address.isEmpty()) {
+                continue;
+            }
+            for (SwarmService service : workload.services()) {
+                for (PublishedPort port : service.ports()) {
+                    tasksOf.apply(service).stream()
+                            .filter(task -> port.ingress() || task.isOn(node.id()))
+                            .map(SwarmTask::timestamp)
+                            .max(Comparator.naturalOrder())
+                            .ifPresent(start -> checks.add(new PortCheck(
+                                    service.name(), port, node, new Endpoint(address.get(), port.port()), start)));
                 }
             }
         }
         return checks;
     }
 
-    /** Returns a "not checked" result if the port cannot be tested, or empty if it can. */
-    public Optional<CheckResult> resultIfSkipped() {
+    static List<CheckResult> checkAll(World world, SwarmSnapshot snapshot, Workload workload) {
+        return listAll(world, snapshot, workload).stream()
+                .map(check -> check.resultIfSkipped().orElseGet(() -> check.judge(world)))
+                .toList();
+    }
+
+    public boolean canBeProbed() {
+        return resultIfSkipped().isEmpty();
+    }
+
+    private Optional<CheckResult> resultIfSkipped() {
         if (!port.protocol().equals("tcp")) {
             return Optional.of(CheckResult.notChecked(
                     Kind.PORT,
                     "port " + port.port() + "/" + port.protocol() + " of " + service
                             + ", because only TCP ports can be tried"));
         }
-        boolean isIpv6 = endpoint().host().contains(":");
-        if (port.ingress() && isIpv6) {
+        if (port.ingress() && endpoint.host().contains(":")) {
             return Optional.of(CheckResult.notChecked(Kind.PORT, name() + ", because the ingress mesh has no IPv6"));
         }
         return Optional.empty();
     }
 
-    public CheckResult result(Outcome outcome) {
-        return new CheckResult(
-                Kind.PORT,
-                Optional.of(service),
-                Optional.of(node.id()),
-                CheckResult.State.of(outcome == Outcome.ACCEPTS),
-                name() + ": " + outcome.text);
+    private CheckResult judge(World world) {
+        PortOutcome outcome = world.measurements().ports().get(endpoint);
+        PortFailures failures = world.measurements().failures().get(endpoint);
+        if (outcome == null) {
+            return CheckResult.notKnownYet(Kind.PORT, "some ports have not been tried yet");
+        }
+        if (outcome == PortOutcome.PLACEHOLDER) {
+            return result(Kind.RULES, State.FAILED, "accepts connections, but passes none on");
+        }
+        if (failures == null || (outcome.answers() && !failures.isFrequent(world.now()) && !failures.isLossy())) {
+            return result(Kind.PORT, State.GOOD, "accepts connections");
+        }
+        // A program that is still starting refuses connections, but it does not make them vanish.
+        boolean vanishes = failures.isDown() && outcome == PortOutcome.SILENT;
+        boolean beganWithStart = failures.first().wall().isBefore(newestStart.plus(START_MARGIN));
+        Duration grace = beganWithStart && !vanishes ? START_TIMEOUT : PortFailures.DOWN_AFTER;
+        Timestamp nodesChanged =
+                world.transientState().stableSince().readyNodes().unchangedSince();
+        boolean settled = newestStart.until(world.now().wall()).abs().compareTo(grace) >= 0
+                && nodesChanged.hasReachedAge(PortFailures.DOWN_AFTER, world.now());
+        if (!settled || !(failures.isDown() || failures.isLossy())) {
+            return result(Kind.PORT, State.NOT_KNOWN_YET, "does not answer steadily yet");
+        }
+        if (vanishes) {
+            return result(Kind.FORWARDING, State.FAILED, "does not answer");
+        }
+        return result(Kind.PORT, State.FAILED, failures.isDown() ? "refuses connections" : "fails many connections");
     }
 
-    /** Returns the address to connect to. {@link #listAll} skips nodes without an address. */
-    public Endpoint endpoint() {
-        return new Endpoint(node.hostAddress().orElseThrow(), port.port());
+    private CheckResult result(Kind kind, State state, String text) {
+        return new CheckResult(kind, Optional.of(service), Optional.of(node.id()), state, name() + " " + text);
     }
 
     private String name() {
-        return service + " at " + node.name() + ", port " + port.port();
+        return "port " + port.port() + " of " + service + " on " + node.name();
     }
 }

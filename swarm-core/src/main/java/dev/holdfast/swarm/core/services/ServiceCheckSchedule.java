@@ -1,25 +1,30 @@
 package dev.holdfast.swarm.core.services;
 
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.StableSince;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /**
- * Schedules the checks of published ports and overlay networks that {@link ServiceHealth} evaluates. The checks
- * open real connections, so they run often only after a change or while they fail, and rarely otherwise.
+ * Schedules the checks of published ports and overlay networks that {@link ServiceHealth} evaluates. They run often
+ * only after a change or while they fail.
  */
 public final class ServiceCheckSchedule {
 
-    /** The queries that make up one complete check. */
+    /** The queries that make up one complete check of the networks. */
     public static final List<Query<?>> QUERIES =
-            List.of(new Query.InspectOverlay(), new Query.FindReachableNodes(), new Query.CheckServicesAsClient());
+            List.of(new Query.InspectOverlay(), new Query.FindReachableNodes(), new Query.CheckStandaloneContainers());
 
     /** Time for a change to propagate to all Docker daemons. */
     private static final Duration SETTLE_TIME = Duration.ofSeconds(15);
@@ -31,8 +36,11 @@ public final class ServiceCheckSchedule {
     /** Interval for this node's gossip port while it is open. */
     private static final Duration GOSSIP_PORT_INTERVAL = Duration.ofSeconds(15);
 
-    /** Interval for a closed gossip port, and for a result that predates a change of the services. */
+    /** Interval for a port that fails, and for a result that predates a change of the services. */
     private static final Duration FAST_INTERVAL = Duration.ofSeconds(5);
+
+    /** Interval for the published ports while all of them answer. A failure is then confirmed within a minute. */
+    private static final Duration PORT_INTERVAL = Duration.ofSeconds(30);
 
     /** Interval while all checks pass. A short partition can go unnoticed and still break DNS and overlay networks. */
     private static final Duration IDLE_INTERVAL = Duration.ofMinutes(10);
@@ -49,6 +57,11 @@ public final class ServiceCheckSchedule {
         boolean gossipPortOpen = world.result(new Query.CheckGossipPort()).orElse(false);
         requests.add(
                 new PollRequest(new Query.CheckGossipPort(), gossipPortOpen ? GOSSIP_PORT_INTERVAL : FAST_INTERVAL));
+        if (world.workload().isPresent()) {
+            requests.add(new PollRequest(new Query.ProbeServicePorts(), portInterval(world)));
+            requests.add(new PollRequest(new Query.ListOverlayNetworks(), IDLE_INTERVAL));
+            requests.add(new PollRequest(new Query.ListLocalSubnets(), IDLE_INTERVAL));
+        }
         Duration nodesStableFor = world.now()
                 .since(world.transientState().stableSince().readyNodes().unchangedSince());
         // The checks pause after a change of the nodes. The result of a query that is no longer polled is discarded,
@@ -61,6 +74,19 @@ public final class ServiceCheckSchedule {
         return List.copyOf(requests);
     }
 
+    private static Duration portInterval(World world) {
+        StableSince stable = world.transientState().stableSince();
+        boolean changed = Timestamp.later(
+                        stable.readyNodes().unchangedSince(),
+                        stable.runningServices().unchangedSince())
+                .isYoungerThan(SETTLE_TIME, world.now());
+        Set<Endpoint> probed =
+                world.result(new Query.ProbeServicePorts()).orElse(Map.of()).keySet();
+        boolean failing =
+                !Collections.disjoint(probed, world.measurements().failures().keySet());
+        return changed || failing ? FAST_INTERVAL : PORT_INTERVAL;
+    }
+
     private static Duration recheckInterval(Duration nodesStableFor) {
         long seconds = nodesStableFor.toSeconds() / BACKOFF_DIVISOR;
         return Duration.ofSeconds(Math.clamp(seconds, SETTLE_TIME.toSeconds(), MAX_RECHECK_INTERVAL.toSeconds()));
@@ -70,7 +96,7 @@ public final class ServiceCheckSchedule {
     private static boolean hasFault(World world, SwarmSnapshot snapshot) {
         return world.successfulResult(new Query.InspectOverlay()).isEmpty()
                 || !NetworkCheck.checkAll(world, snapshot).stream().allMatch(CheckResult::isOk)
-                || world.successfulResult(new Query.CheckServicesAsClient())
+                || world.result(new Query.CheckStandaloneContainers())
                         .map(checks -> checks.stream().anyMatch(check -> !check.isOk()))
                         .orElse(true);
     }

@@ -19,8 +19,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * The health of the Swarm's services as seen from this host, for the status, the metrics and the alerts. It
@@ -30,7 +28,7 @@ import java.util.stream.Collectors;
  * @param services the number of services that should have tasks
  * @param faults the checks that failed or whose result is not known yet
  * @param notChecked a description of each check that was skipped, with the reason
- * @param checkedAt when the ports and networks were last checked; empty if not since the nodes last changed
+ * @param checkedAt when the networks were last checked; empty if not since the nodes last changed
  */
 public record ServiceHealth(
         int services, List<CheckResult> faults, List<String> notChecked, Optional<Instant> checkedAt) {
@@ -102,7 +100,7 @@ public record ServiceHealth(
     }
 
     /**
-     * Returns when the ports and networks were last checked, or empty if a result is missing. This is the start of
+     * Returns when the networks were last checked, or empty if a result is missing. This is the start of
      * the oldest query, so the time advances only when all results are new.
      */
     public static Optional<Instant> lastCheckTime(World world) {
@@ -126,37 +124,19 @@ public record ServiceHealth(
             }
         }
         checks.addAll(NetworkCheck.checkAll(world, snapshot));
-        checks.addAll(portResults(world, workload));
+        checks.addAll(NetworkCheck.checkPackets(world, snapshot));
+        checks.addAll(PortCheck.checkAll(world, snapshot, workload));
+        checks.addAll(world.result(new Query.CheckStandaloneContainers()).orElse(List.of()));
+        if (lastCheckTime(world).isEmpty()) {
+            checks.add(
+                    CheckResult.notKnownYet(Kind.OVERLAY, "the networks have not been checked since the last change"));
+        }
         if (!workload.includesEndedTasks()) {
             String skipped = "tasks that have ended or fail again and again, because the Swarm keeps too many."
                     + " So a service that a force stops is not started again; lower --task-history-limit, and restart the agent";
             checks.add(CheckResult.notChecked(Kind.TASKS, skipped));
         }
         checks.addAll(pausedContainerResults(world));
-        return checks;
-    }
-
-    /** Returns the results of the latest connection tests, and a note if some are still outstanding. */
-    private static List<CheckResult> portResults(World world, Workload workload) {
-        List<CheckResult> checks = new ArrayList<>();
-        Set<String> activeServices = workload.services().stream()
-                .filter(SwarmService::wantsTasks)
-                .map(SwarmService::name)
-                .collect(Collectors.toSet());
-        Optional<List<CheckResult>> connectionTests = world.successfulResult(new Query.CheckServicesAsClient());
-        for (CheckResult check : connectionTests.orElse(List.of())) {
-            boolean portFailed = check.kind() == Kind.PORT && !check.isOk();
-            boolean serviceIsActive =
-                    check.service().filter(activeServices::contains).isPresent();
-            // Ignore the failed ports of services that were removed or scaled to zero after the test.
-            if (serviceIsActive || !portFailed) {
-                checks.add(check);
-            }
-        }
-        if (lastCheckTime(world).isEmpty() || connectionTests.isEmpty()) {
-            String text = "not checked yet: ports and networks, since the last change";
-            checks.add(new CheckResult(Kind.PORT, Optional.empty(), Optional.empty(), State.NOT_CHECKED, text));
-        }
         return checks;
     }
 
@@ -210,7 +190,9 @@ public record ServiceHealth(
 
     /** Counts the faults that keep clients from reaching running tasks, such as dead ports or networks. */
     public long countReachabilityFaults() {
-        return faults.stream().filter(CheckResult::concernsConnectivity).count();
+        return faults.stream()
+                .filter(fault -> fault.state() == State.FAILED && fault.concernsConnectivity())
+                .count();
     }
 
     /** Returns a one-line summary for the operator. */

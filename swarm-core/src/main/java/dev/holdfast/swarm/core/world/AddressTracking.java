@@ -15,7 +15,6 @@ import java.util.Optional;
  * @param agentName this agent's name; empty until the agent has registered its routers
  * @param routers this host's VRRP routers
  * @param containers the local containers that claim an address, as Docker last listed them
- * @param expectedPorts the published ports by which the hosts are compared, if known
  * @param assessments the assessment of this host for each address
  * @param report the part of this state that is sent to the other agents
  */
@@ -23,11 +22,10 @@ public record AddressTracking(
         Optional<String> agentName,
         List<AddressReport.Router> routers,
         List<Claimant> containers,
-        Optional<List<Integer>> expectedPorts,
         Map<String, Assessment> assessments,
         AddressReport report) {
-    static final AddressTracking INITIAL = new AddressTracking(
-            Optional.empty(), List.of(), List.of(), Optional.empty(), Map.of(), AddressReport.EMPTY);
+    static final AddressTracking INITIAL =
+            new AddressTracking(Optional.empty(), List.of(), List.of(), Map.of(), AddressReport.EMPTY);
 
     /** How suitable this host is to hold an address, from best to worst. */
     public enum Fitness {
@@ -83,20 +81,24 @@ public record AddressTracking(
         LEVEL
     }
 
+    /** Returns the published ports by which the hosts are compared; none while they are unknown. */
+    public List<Integer> comparedPorts() {
+        return report.paths().map(AddressReport.ClientPaths::ports).orElse(List.of());
+    }
+
+    /** Returns the UDP port of the overlay networks, if a service is known to use one. */
+    public Optional<Integer> overlayPort() {
+        return report.paths().flatMap(AddressReport.ClientPaths::overlayPort);
+    }
+
     AddressTracking update(Observation observation) {
         return switch (observation) {
             case Observation.RoutersChanged changed ->
                 new AddressTracking(
-                        Optional.of(changed.agentName()),
-                        changed.routers(),
-                        containers,
-                        expectedPorts,
-                        assessments,
-                        report);
+                        Optional.of(changed.agentName()), changed.routers(), containers, assessments, report);
             // The assessment does not overwrite the name and the routers, which only the VRRP side sets.
             case Observation.AddressesAssessed(AddressTracking next) ->
-                new AddressTracking(
-                        agentName, routers, next.containers, next.expectedPorts, next.assessments, next.report);
+                new AddressTracking(agentName, routers, next.containers, next.assessments, next.report);
             default -> this;
         };
     }

@@ -8,9 +8,13 @@ import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Overlay;
+import dev.holdfast.swarm.core.cluster.OverlayNetwork;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.Subnet;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
@@ -57,6 +61,7 @@ public sealed interface Query<T> {
             case GetLocalFacts _, ListStandaloneContainers _, InspectDaemon _, ListDownLinks _ ->
                 event == EventType.DAEMON;
             case FindDroppedChanges _ -> event == EventType.SERVICE || event == EventType.NODE;
+            case ListOverlayNetworks _ -> event == EventType.SERVICE;
             default -> false;
         };
     }
@@ -68,7 +73,8 @@ public sealed interface Query<T> {
                     ListServices _,
                     InspectOverlay _,
                     ListGossipPeers _,
-                    CheckServicesAsClient _,
+                    CheckStandaloneContainers _,
+                    ListOverlayNetworks _,
                     FindDroppedChanges _,
                     ListSwarmObjects _,
                     InspectDaemon _,
@@ -143,8 +149,8 @@ public sealed interface Query<T> {
     /** Reads this node's overlay load balancers and gossip peers. Requires a leader. */
     record InspectOverlay() implements Query<ApiReply<Overlay>> {}
 
-    /** Connects to the services as a client on this host would. Requires a leader and takes up to 30 s. */
-    record CheckServicesAsClient() implements Query<ApiReply<List<CheckResult>>> {}
+    /** Finds the containers outside of services that have dropped off an overlay network. */
+    record CheckStandaloneContainers() implements Query<List<CheckResult>> {}
 
     /** Lists the containers that belong to no service, including stopped ones. */
     record ListStandaloneContainers() implements Query<ApiReply<List<StandaloneContainer>>> {}
@@ -231,11 +237,32 @@ public sealed interface Query<T> {
     /** Lists the containers on this host that claim a virtual address. Works without a Swarm. */
     record ListClaimants() implements Query<ApiReply<List<Claimant>>> {}
 
-    /** Checks which TCP ports of other hosts accept a connection from this host. */
-    record ProbePublishedPorts(List<Target> hosts) implements Query<List<AddressReport.PortProbeResult>> {
-        /** An address of another host, and the ports to probe there. */
+    // The clients' path; see Measurements.
+
+    /**
+     * Probes the TCP ports by which the hosts are compared.
+     *
+     * @param hosts the other hosts to connect to
+     * @param own this host's addresses, where only ports that end at Docker's placeholder socket have a result
+     * @param meshPorts the ports that are known to be in the ingress mesh
+     */
+    record ProbePublishedPorts(List<Target> hosts, List<Target> own, List<Integer> meshPorts)
+            implements Query<List<AddressReport.PortProbeResult>> {
+        /** An address of a host, and the ports to probe there. */
         public record Target(String address, List<Integer> ports) {}
     }
+
+    /** Probes all published TCP ports of the listed services, on the nodes that should serve them. */
+    record ProbeServicePorts() implements Query<Map<Endpoint, PortOutcome>> {}
+
+    /** Exchanges test packets with the {@link Measurements#overlayPeers}. The result is by agent name. */
+    record ProbeOverlay() implements Query<Map<String, OverlayOutcome>> {}
+
+    /** Lists the settings of the overlay networks. Requires a leader. */
+    record ListOverlayNetworks() implements Query<ApiReply<List<OverlayNetwork>>> {}
+
+    /** Lists the networks of this host's interfaces. */
+    record ListLocalSubnets() implements Query<List<Subnet>> {}
 
     /** Asks other agents to agree to an action. The result is their objection, or empty if they agree. */
     sealed interface Consent extends Query<Optional<Plan>> {}

@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
  * @param pendingActions the actions that the rules propose, and since when without interruption
  * @param refusals the reasons why rules refuse to act, and since when
  * @param addressTracking how well this host can serve its virtual addresses
+ * @param measurements what clients meet at the published ports
  * @param signsOfLife when nodes and services were last known to be alive
  * @param nodeTimers how long each node has had its health and membership
  * @param stableSince how long the nodes and services have been unchanged
@@ -35,6 +36,7 @@ public record TransientState(
         List<Timed<Plan.Act>> pendingActions,
         Map<Reason, Timestamp> refusals,
         AddressTracking addressTracking,
+        Measurements measurements,
         SignsOfLife signsOfLife,
         NodeTimers nodeTimers,
         StableSince stableSince,
@@ -50,6 +52,7 @@ public record TransientState(
                 List.of(),
                 Map.of(),
                 AddressTracking.INITIAL,
+                Measurements.initial(now),
                 SignsOfLife.EMPTY,
                 NodeTimers.initial(now),
                 StableSince.initial(now),
@@ -76,6 +79,7 @@ public record TransientState(
                 updatePendingActions(observation, world.now()),
                 updateRefusals(observation, world.now()),
                 addressTracking.update(observation),
+                measurements.update(observation, world),
                 signsOfLife.update(observation, world),
                 nodeTimers.update(observation),
                 stableSince.update(observation, world),

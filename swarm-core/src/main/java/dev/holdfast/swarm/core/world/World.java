@@ -107,6 +107,10 @@ public record World(
         return transientState.addressTracking();
     }
 
+    public Measurements measurements() {
+        return transientState.measurements();
+    }
+
     /** Returns the latest result of the query, or empty if none has arrived yet. */
     public <T> Optional<T> result(Query<T> query) {
         return queryResults.get(query).map(Timed::value);

@@ -15,6 +15,11 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.Claimant.State;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Overlay;
+import dev.holdfast.swarm.core.cluster.OverlayNetwork;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
+import dev.holdfast.swarm.core.cluster.Subnet;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmService.PublishedPort;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -24,6 +29,8 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.AddressFindings;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.finding.RootCauses;
+import dev.holdfast.swarm.core.finding.ServiceFindings;
 import dev.holdfast.swarm.core.gate.AgentReportFactory;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
@@ -38,6 +45,7 @@ import dev.holdfast.swarm.core.world.Query;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +55,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -104,12 +113,18 @@ class AddressPolicyTest {
     /** Whether no host has probe results, as after a start or a change of the probed ports. */
     private boolean probesPending;
 
+    private List<OverlayNetwork> networks = List.of();
+
     /** One host with its agent's view of the cluster. */
     private final class Node {
         final WorldBuilder builder = new WorldBuilder();
         final String name;
         ElectionRole role;
         Set<Integer> openPorts = ALL_PORTS;
+        PortOutcome whenOpen = PortOutcome.OPEN;
+        PortOutcome whenClosed = PortOutcome.REFUSED;
+        OverlayOutcome overlay = OverlayOutcome.ARRIVES;
+        boolean rulesGone;
         boolean probesFail;
 
         /** The host's address in the network of the virtual address. The Swarm itself runs over a VPN. */
@@ -125,10 +140,14 @@ class AddressPolicyTest {
                     .build());
             setContainers();
             builder.addSensor(query -> switch (query) {
-                case Query.ProbePublishedPorts ports ->
-                    probesPending
-                            ? List.of()
-                            : ports.hosts().stream().map(this::probe).toList();
+                case Query.ProbePublishedPorts ports -> probesPending ? List.of() : probe(ports);
+                case Query.ProbeServicePorts _ -> Map.of();
+                case Query.ProbeOverlay _ ->
+                    nodes.stream().collect(Collectors.toMap(other -> other.name, this::overlayTo));
+                case Query.InspectOverlay _ -> new ApiReply.Ok<>(new Overlay(Set.of(), Set.of()));
+                case Query.ListOverlayNetworks _ -> new ApiReply.Ok<>(networks);
+                case Query.FindReachableNodes _ -> Set.of("m2", "m3");
+                case Query.CheckStandaloneContainers _ -> List.of();
                 case Query.AskPeer(String agent, PeerRequest.TasksEnd request) -> {
                     node(agent).builder.apply(new Observation.PeerRequested(name, request));
                     yield new PeerReply.Done("");
@@ -137,16 +156,30 @@ class AddressPolicyTest {
             });
         }
 
+        List<AddressReport.PortProbeResult> probe(Query.ProbePublishedPorts query) {
+            Stream<AddressReport.PortProbeResult> own = query.own().stream()
+                    .filter(_ -> rulesGone)
+                    .map(host -> new AddressReport.PortProbeResult(
+                            host.address(),
+                            query.meshPorts().stream()
+                                    .collect(Collectors.toMap(port -> port, _ -> PortOutcome.PLACEHOLDER))));
+            return Stream.concat(query.hosts().stream().map(this::probe), own).toList();
+        }
+
         AddressReport.PortProbeResult probe(Query.ProbePublishedPorts.Target host) {
-            // All ports answer over the VPN, so probing the wrong network would hide every failure.
-            Set<Integer> openPorts = nodes.stream()
+            // Only the LAN's addresses have a result, so probing the wrong network would hide every failure.
+            Map<Integer, PortOutcome> outcomes = new HashMap<>();
+            nodes.stream()
                     .filter(node -> node.lanAddress.equals(host.address()))
-                    .findFirst()
-                    .map(node -> node.openPorts)
-                    .orElse(ALL_PORTS);
-            var ports = host.ports().stream()
-                    .collect(Collectors.partitioningBy(port -> !probesFail && openPorts.contains(port)));
-            return new AddressReport.PortProbeResult(host.address(), ports.get(true), ports.get(false));
+                    .forEach(node -> host.ports()
+                            .forEach(port -> outcomes.put(
+                                    port,
+                                    !probesFail && node.openPorts.contains(port) ? node.whenOpen : node.whenClosed)));
+            return new AddressReport.PortProbeResult(host.address(), outcomes);
+        }
+
+        OverlayOutcome overlayTo(Node other) {
+            return overlay == OverlayOutcome.ARRIVES ? other.overlay : overlay;
         }
 
         void setContainers(Claimant... containers) {
@@ -305,9 +338,7 @@ class AddressPolicyTest {
         c.openPorts = atC;
         assertThat(runSeconds(DOWNGRADE_SECONDS / 2)).as("still debouncing").containsExactly(FIT, FIT, FIT);
         assertThat(runSeconds(DOWNGRADE_SECONDS / 2)).isEqualTo(expected);
-        assertThat(a.findings()).isEmpty();
         assertThat(runSeconds(WARNING_SECONDS - DOWNGRADE_SECONDS)).isEqualTo(expected);
-        assertThat(a.findings().contains(FindingCode.PORTS_UNREACHABLE)).isEqualTo(expected.getFirst() == OUTDONE);
     }
 
     @ParameterizedTest
@@ -666,6 +697,7 @@ class AddressPolicyTest {
         b.builder.stub(new Query.ListClaimants(), new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, ""));
         assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, OUTDONE, FIT);
         assertThat(a.assessment().lastHandOver()).isPresent();
+        assertThat(a.findings()).containsExactly(FindingCode.PORTS_UNREACHABLE);
     }
 
     @Test
@@ -850,5 +882,236 @@ class AddressPolicyTest {
         a.setContainers(onHostNetwork("web", "a", VIP + ",10.0.0.1", /* labelFromImage= */ true));
         assertThat(runSeconds(1)).containsExactly(UNFIT, FIT, FIT);
         assertThat(a.findings()).containsExactly(FindingCode.ADDRESS_LABEL_MISPLACED);
+    }
+
+    /** The ratings and the findings about services, which follow from the same measurements. */
+    @Nested
+    class ThroughTheMesh {
+        private static final int DOWN_SECONDS = 23;
+        private static final int OVERLAY_SECONDS = 4;
+
+        @BeforeEach
+        void deployIntoTheMesh() {
+            startTask();
+            runSeconds(STEADY_STATE_SECONDS);
+            assertThat(findings()).isEmpty();
+        }
+
+        private void startTask() {
+            deploy(
+                    List.of(new ServiceBuilder("web")
+                            .replicas(1)
+                            .ports(List.of(new PublishedPort("tcp", 80, true)))
+                            .build()),
+                    webTaskOn("m2").updatedAt(a.builder.world().now().wall()).build());
+        }
+
+        private List<String> findings() {
+            return RootCauses.group(ServiceFindings.of(a.builder.world(), "a")).stream()
+                    .map(finding -> finding.severity().label() + ": " + finding.text()
+                            + finding.remedy().stream()
+                                    .limit(1)
+                                    .map(line -> " | " + line)
+                                    .collect(Collectors.joining()))
+                    .toList();
+        }
+
+        private List<FindingCode> codes() {
+            return ServiceFindings.of(a.builder.world(), "a").stream()
+                    .map(Finding::code)
+                    .toList();
+        }
+
+        @Test
+        void leavesHostWhosePortEndsAtPlaceholder() {
+            a.rulesGone = true;
+
+            assertThat(runSeconds(3)).containsExactly(OUTDONE, FIT, FIT);
+            assertThat(a.assessment().explanation()).isEqualTo("Docker's firewall rules are gone for port 80");
+            assertThat(findings())
+                    .containsExactly("error: Docker's firewall rules are gone on host1."
+                            + " Seen: port 80 of web on host1 accepts connections, but passes none on."
+                            + " | sudo systemctl restart docker   # on host1, and after each reload of its firewall");
+        }
+
+        @Test
+        void movesNothingIfAllHostsHaveLostTheirRules() {
+            nodes.forEach(node -> node.rulesGone = true);
+
+            for (int i = 0; i < STEADY_STATE_SECONDS; i++) {
+                assertThat(runSeconds(1)).containsOnly(FIT);
+            }
+            assertThat(codes()).hasSize(3).containsOnly(FindingCode.DOCKER_RULES_MISSING);
+        }
+
+        @Test
+        void namesMeshThatForwardsNowhereAndMovesNothing() {
+            nodes.forEach(node -> {
+                node.openPorts = NO_PORTS;
+                node.whenClosed = PortOutcome.SILENT;
+            });
+
+            runSeconds(PROPAGATION_SECONDS);
+            assertThat(codes()).containsExactly(FindingCode.SERVICES_UNKNOWN);
+            assertThat(runSeconds(DOWN_SECONDS)).containsOnly(FIT);
+            assertThat(findings())
+                    .containsExactly(
+                            "error: Connections to web fail on every host."
+                                    + " Seen: port 80 of web on host1 does not answer; port 80 of web on host2 does not answer;"
+                                    + " port 80 of web on host3 does not answer. | sudo sysctl net.ipv4.ip_forward   # there: it must be 1");
+
+            nodes.forEach(node -> node.openPorts = ALL_PORTS);
+            runSeconds(PROPAGATION_SECONDS);
+            assertThat(findings()).isEmpty();
+        }
+
+        @Test
+        void givesNewTaskTwoMinutesToListen() {
+            nodes.forEach(node -> node.openPorts = NO_PORTS);
+            startTask();
+
+            runSeconds(119);
+            assertThat(codes()).containsExactly(FindingCode.SERVICES_UNKNOWN);
+            runSeconds(1);
+            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHED);
+        }
+
+        @Test
+        void givesNoTimeToTaskThatHasListened() {
+            nodes.forEach(node -> node.openPorts = NO_PORTS);
+
+            runSeconds(DOWN_SECONDS);
+
+            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHED);
+        }
+
+        @Test
+        void ignoresPortOfServiceThatIsScaledToZero() {
+            nodes.forEach(node -> node.openPorts = NO_PORTS);
+            deployWeb(/* replicas= */ 0, /* ingress= */ true, Map.of());
+
+            assertThat(runSeconds(STEADY_STATE_SECONDS)).containsOnly(FIT);
+            assertThat(findings()).isEmpty();
+        }
+
+        @ParameterizedTest
+        @CsvSource({"2, true", "4, true", "10, false", "19, false"})
+        void leavesHostThatFailsManyConnectionsForAMinute(int failsOneIn, boolean isFault) {
+            for (int second = 0; second < 70; second++) {
+                a.whenOpen = second % failsOneIn == 0 ? PortOutcome.LOSSY : PortOutcome.OPEN;
+                runSeconds(1);
+                assertThat(second >= 60 || a.fitness() == FIT).isTrue();
+            }
+
+            assertThat(a.fitness()).isEqualTo(isFault ? OUTDONE : FIT);
+            assertThat(findings())
+                    .isEqualTo(
+                            isFault
+                                    ? List.of(
+                                            "error: Connections to web fail on host1. Seen: port 80 of web on host1 fails many connections."
+                                                    + " | sudo docker ps --all --filter name=web")
+                                    : List.of());
+        }
+
+        @Test
+        void movesNothingIfAllHostsFailManyConnections() {
+            a.whenOpen = PortOutcome.LOSSY;
+            runSeconds(10);
+            nodes.forEach(node -> node.whenOpen = PortOutcome.LOSSY);
+
+            for (int i = 0; i < 2 * STEADY_STATE_SECONDS; i++) {
+                assertThat(runSeconds(1)).containsOnly(FIT);
+            }
+            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHED);
+        }
+
+        @Test
+        void leavesHostThatLosesOverlayPackets() {
+            a.overlay = OverlayOutcome.LOST;
+
+            assertThat(runSeconds(OVERLAY_SECONDS)).containsExactly(OUTDONE, FIT, FIT);
+            assertThat(findings())
+                    .containsExactly("error: Services on host1 don't reach those on other hosts."
+                            + " Seen: overlay packets between a and b are lost; overlay packets between a and c are lost."
+                            + " | sudo holdfast doctor   # on host1: it prints the command that lets the packets pass");
+
+            a.overlay = OverlayOutcome.UNTESTED;
+            assertThat(runSeconds(OVERLAY_SECONDS))
+                    .as("a missed test cures nothing")
+                    .containsExactly(OUTDONE, FIT, FIT);
+
+            a.overlay = OverlayOutcome.ARRIVES;
+            assertThat(runSeconds(OVERLAY_SECONDS)).containsOnly(FIT);
+            assertThat(findings()).isEmpty();
+        }
+
+        @Test
+        void staysIfAnotherHostLosesOverlayPackets() {
+            c.overlay = OverlayOutcome.LOST;
+
+            for (int i = 0; i < OVERLAY_SECONDS; i++) {
+                assertThat(runSeconds(1)).startsWith(FIT, FIT);
+            }
+            assertThat(c.fitness()).isEqualTo(OUTDONE);
+        }
+
+        @Test
+        void movesNothingIfNoOverlayWorks() {
+            b.overlay = OverlayOutcome.LOST;
+            a.overlay = OverlayOutcome.LOST;
+
+            for (int i = 0; i < OVERLAY_SECONDS; i++) {
+                assertThat(runSeconds(1)).containsOnly(FIT);
+            }
+            assertThat(codes()).containsOnly(FindingCode.OVERLAY_PACKETS_LOST);
+        }
+
+        @Test
+        void keepsAddressWithOnlyHostThatServesDespiteItsOverlay() {
+            a.overlay = OverlayOutcome.LOST;
+            b.openPorts = NO_PORTS;
+            c.openPorts = NO_PORTS;
+
+            assertThat(runSeconds(STEADY_STATE_SECONDS)).containsExactly(FIT, OUTDONE, OUTDONE);
+            assertThat(a.assessment().lastHandOver()).isEmpty();
+        }
+
+        @ParameterizedTest
+        @ValueSource(booleans = {false, true})
+        void namesLostLargePacketsUnlessNetworkHasItsOwnMtu(boolean ownMtu) {
+            networks = List.of(new OverlayNetwork("ingress", /* ingress= */ true, List.of(), ownMtu));
+            a.overlay = OverlayOutcome.LARGE_LOST;
+
+            assertThat(runSeconds(OVERLAY_SECONDS)).containsOnly(FIT);
+            assertThat(codes()).isEqualTo(ownMtu ? List.of() : List.of(FindingCode.OVERLAY_PACKETS_LOST));
+        }
+
+        @Test
+        void ignoresOverlayThatNoServiceUses() {
+            deploy(List.of());
+            runSeconds(PROPAGATION_SECONDS);
+            a.overlay = OverlayOutcome.LOST;
+
+            assertThat(runSeconds(STEADY_STATE_SECONDS)).containsOnly(FIT);
+            assertThat(findings()).isEmpty();
+        }
+
+        @Test
+        void blamesOverlappingSubnetForDeadPorts() {
+            networks = List.of(new OverlayNetwork(
+                    "ingress", true, List.of(Subnet.parse("10.0.0.0/24").orElseThrow()), false));
+            a.builder.stub(
+                    new Query.ListLocalSubnets(),
+                    List.of(Subnet.parse("10.0.0.61/24").orElseThrow()));
+            nodes.forEach(node -> node.openPorts = NO_PORTS);
+
+            runSeconds(STEADY_STATE_SECONDS);
+
+            assertThat(findings())
+                    .containsExactly(
+                            "error: Docker's network ingress uses 10.0.0.0/24, as your own network does."
+                                    + " A port in the ingress mesh can't answer clients with such an address."
+                                    + " | sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each port of web");
+        }
     }
 }

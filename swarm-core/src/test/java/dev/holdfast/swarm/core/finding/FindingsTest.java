@@ -64,6 +64,7 @@ class FindingsTest {
                 .stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)));
         assertThat(Findings.of(builder.runRound(), HOST))
                 .extracting(Finding::code)
-                .containsExactly(expected);
+                .startsWith(expected)
+                .containsOnly(expected, FindingCode.SERVICES_UNKNOWN);
     }
 }

@@ -7,11 +7,13 @@ import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Overlay;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
@@ -43,6 +45,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -124,7 +127,13 @@ final class RecoveryFixture {
             case Query.ListServices _ ->
                 new ApiReply.Ok<>(new Workload(
                         Stream.concat(Stream.of(web), otherServices.stream()).toList(), List.copyOf(tasks), true));
-            case Query.CheckServicesAsClient _ -> new ApiReply.Ok<>(List.of());
+            case Query.CheckStandaloneContainers _ -> List.of();
+            case Query.ProbeServicePorts _ ->
+                builder.world().nodes().stream()
+                        .collect(Collectors.toMap(
+                                node -> new Endpoint(node.hostAddress().orElseThrow(), 80),
+                                _ -> PortOutcome.OPEN,
+                                (first, _) -> first));
             case Query.ListStandaloneContainers _ -> new ApiReply.Ok<>(List.of(proxy));
 
             default -> null;

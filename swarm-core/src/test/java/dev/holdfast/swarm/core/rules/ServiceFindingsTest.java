@@ -126,7 +126,8 @@ class ServiceFindingsTest {
     void clearsFindingsWhenNodeReturns() {
         listHost3AsDown();
         host.runSeconds(AFTER_SETTLING).withReachableManagers(3);
-        assertThat(findingsAfterSeconds(0)).isEmpty();
+        assertThat(findingsAfterSeconds(0)).containsExactly("services-unknown swarm");
+        assertThat(findingsAfterSeconds(SETTLE_SECONDS)).isEmpty();
     }
 
     @Test
@@ -188,18 +189,17 @@ class ServiceFindingsTest {
 
     private String findingsText() {
         return ServiceFindings.of(host.builder.world(), "m1").stream()
+                .filter(Finding::isProblem)
                 .map(Finding::text)
                 .collect(Collectors.joining());
     }
 
     @Test
-    void marksPortsAndNetworksAsUncheckedAfterNodesChange() {
+    void reportsMissingChecksAfterNodesChange() {
         host.withReachableManagers(2); // Host 3 is removed.
-        assertThat(host.runSeconds(SETTLE_SECONDS - 1).health().notChecked())
-                .singleElement()
-                .asString()
-                .contains("ports and networks");
-        assertThat(host.runSeconds(1).health().notChecked()).isEmpty();
+
+        assertThat(findingsAfterSeconds(SETTLE_SECONDS - 1)).containsExactly("services-unknown swarm");
+        assertThat(findingsAfterSeconds(1)).isEmpty();
     }
 
     private static SwarmService service(String name, int port, boolean ingress, String constraint) {

@@ -18,9 +18,11 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Finds and resets TCP connections of any process. Source: sock_diag(7), linux/inet_diag.h. */
 public final class TcpConnections implements AutoCloseable {
@@ -33,6 +35,8 @@ public final class TcpConnections implements AutoCloseable {
     /** The size of {@code inet_diag_sockid}. It has a cookie, so a reset never hits a newer socket with the same ports. */
     private static final int ID_BYTES = 48;
 
+    private static final long ANY_COOKIE = -1;
+
     /** Each retransmission doubles the wait. On a LAN the fifth comes after 6 s of silence. */
     private static final int STALLED_AFTER = 5;
 
@@ -40,6 +44,9 @@ public final class TcpConnections implements AutoCloseable {
     private static final int INET_DIAG_INFO = 2;
 
     private static final int ATTRIBUTES = 72;
+    private static final int IDIAG_STATE = 1;
+    private static final int IDIAG_RQUEUE = 56;
+    private static final byte TCP_LISTEN = 10;
     private static final int TCPI_LAST_DATA_RECV = 52;
     private static final int TCPI_BYTES_RECEIVED = 128;
 
@@ -101,6 +108,44 @@ public final class TcpConnections implements AutoCloseable {
             });
         }
         return silences;
+    }
+
+    /**
+     * Whether this network namespace has the server's end of an IPv4 connection, which may be half open. A connection
+     * that is forwarded to a container has not. Fails as {@link #stalledTo} does.
+     */
+    public static boolean hasServerEnd(InetSocketAddress server, InetSocketAddress client) {
+        return lookUp(server, client, socket -> socket.get(IDIAG_STATE) != TCP_LISTEN);
+    }
+
+    /** Whether connections wait to be accepted at this IPv4 address and port. Fails as {@link #stalledTo} does. */
+    public static boolean hasBacklog(InetSocketAddress server) {
+        return lookUp(
+                server, new InetSocketAddress(server.getAddress(), 0), socket -> socket.getInt(IDIAG_RQUEUE) != 0);
+    }
+
+    /** Tests the socket that a packet from the client would reach: the connection, or else the listener. */
+    private static boolean lookUp(InetSocketAddress server, InetSocketAddress client, Predicate<ByteBuffer> test) {
+        byte[] id = ByteBuffer.allocate(ID_BYTES)
+                .putShort((short) server.getPort())
+                .putShort((short) client.getPort())
+                .put(4, server.getAddress().getAddress())
+                .put(20, client.getAddress().getAddress())
+                .putLong(40, ANY_COOKIE)
+                .array();
+        AtomicBoolean matches = new AtomicBoolean();
+        try (TcpConnections sockets = new TcpConnections()) {
+            int result = sockets.exchange(
+                    SOCK_DIAG_BY_FAMILY,
+                    NetlinkCodec.NLM_F_ACK,
+                    Linux.AF_INET,
+                    id,
+                    socket -> matches.set(test.test(socket)));
+            if (!Errno.ENOENT.is(result)) {
+                SystemCallException.check("the kernel does not look sockets up", result);
+            }
+        }
+        return matches.get();
     }
 
     /** Empty if the kernel sent none. */

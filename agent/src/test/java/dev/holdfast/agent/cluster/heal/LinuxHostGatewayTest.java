@@ -1,0 +1,44 @@
+package dev.holdfast.agent.cluster.heal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.net.Socket;
+import org.junit.jupiter.api.Test;
+
+/** A listening socket that the test does not read plays Docker's placeholder. The kernel is the real one. */
+class LinuxHostGatewayTest {
+    private final LinuxHostGateway host =
+            new LinuxHostGateway(SwarmConfig.DEFAULT_DOCKER_HOST, (_, _) -> OverlayOutcome.UNTESTED);
+
+    @Test
+    void takesLocalSocketAtMeshPortForPlaceholder() throws IOException {
+        Endpoint port;
+        try (ServerSocket placeholder = new ServerSocket(0)) {
+            port = new Endpoint("127.0.0.1", placeholder.getLocalPort());
+
+            assertThat(host.endsAtPlaceholder(port, /* inMesh= */ true)).isTrue();
+        }
+        assertThat(host.endsAtPlaceholder(port, /* inMesh= */ true)).isFalse();
+    }
+
+    @Test
+    void takesSocketInHostModeForPlaceholderOnlyWhileClientWaits() throws IOException {
+        try (ServerSocket server = new ServerSocket(0)) {
+            Endpoint port = new Endpoint("127.0.0.1", server.getLocalPort());
+            assertThat(host.endsAtPlaceholder(port, /* inMesh= */ false)).isFalse();
+
+            try (Socket _ = new Socket(port.host(), port.port())) {
+                await().until(() -> host.endsAtPlaceholder(port, /* inMesh= */ false));
+
+                server.accept().close();
+                assertThat(host.endsAtPlaceholder(port, /* inMesh= */ false)).isFalse();
+            }
+        }
+    }
+}

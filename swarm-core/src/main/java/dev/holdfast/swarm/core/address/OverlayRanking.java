@@ -1,0 +1,78 @@
+package dev.holdfast.swarm.core.address;
+
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.world.AddressTracking;
+import dev.holdfast.swarm.core.world.Measurements;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Compares this host with its peers by the overlay packets that get through, for one round of {@link AddressPolicy}.
+ * A lost packet does not show which end is at fault, but a host that drops them has more dead links than the others.
+ */
+final class OverlayRanking {
+
+    /** With the confirmation by the other host, a fault is known within a minute. */
+    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(45);
+
+    /** Probe interval while a link is dead or lacks a result. */
+    private static final Duration FAST_PROBE_INTERVAL = Duration.ofSeconds(6);
+
+    private OverlayRanking() {}
+
+    /** Returns the request to test the overlay, or empty if this host has nothing to test. */
+    static Optional<PollRequest> pollRequest(World world) {
+        AddressTracking local = world.addressTracking();
+        if (local.report().overlayProbes().isEmpty()) {
+            return Optional.empty();
+        }
+        Collection<OverlayOutcome> links = linksOf(local.agentName().orElseThrow(), world);
+        boolean inDoubt = links.contains(OverlayOutcome.LOST)
+                || links.contains(OverlayOutcome.PENDING)
+                || local.report().overlayProbes().containsValue(OverlayOutcome.PENDING);
+        return Optional.of(new PollRequest(new Query.ProbeOverlay(), inDoubt ? FAST_PROBE_INTERVAL : PROBE_INTERVAL));
+    }
+
+    /** Returns the results to report, by agent name. A test that a busy peer has missed leaves the last result. */
+    static Map<String, OverlayOutcome> localResults(World world) {
+        AddressTracking local = world.addressTracking();
+        boolean inSwarm =
+                world.docker().snapshot().flatMap(SwarmSnapshot::nodeAddress).isPresent();
+        if (!inSwarm || local.overlayPort().isEmpty()) {
+            return Map.of();
+        }
+        Map<String, OverlayOutcome> latest =
+                world.result(new Query.ProbeOverlay()).orElse(Map.of());
+        Map<String, OverlayOutcome> results = new TreeMap<>();
+        for (String peer : Measurements.overlayPeers(world).keySet()) {
+            OverlayOutcome previous = local.report().overlayProbes().getOrDefault(peer, OverlayOutcome.PENDING);
+            OverlayOutcome outcome = latest.getOrDefault(peer, previous);
+            boolean missed = outcome == OverlayOutcome.UNTESTED && previous != OverlayOutcome.PENDING;
+            results.put(peer, missed ? previous : outcome);
+        }
+        return results;
+    }
+
+    /** Returns whether the peer has fewer dead links than this host, whatever its pending links turn out to be. */
+    static boolean isBetterThanThisHost(String peer, World world) {
+        int deadHere = Collections.frequency(
+                linksOf(world.addressTracking().agentName().orElseThrow(), world), OverlayOutcome.LOST);
+        Collection<OverlayOutcome> there = linksOf(peer, world);
+        return there.contains(OverlayOutcome.ARRIVES)
+                && Collections.frequency(there, OverlayOutcome.LOST)
+                                + Collections.frequency(there, OverlayOutcome.PENDING)
+                        < deadHere;
+    }
+
+    private static Collection<OverlayOutcome> linksOf(String host, World world) {
+        return Measurements.overlayLinks(host, Measurements.reports(world)).values();
+    }
+}

@@ -1,0 +1,11 @@
+package dev.holdfast.swarm.core.cluster;
+
+import java.util.List;
+
+/**
+ * The settings of one overlay network.
+ *
+ * @param ingress whether it carries the ingress mesh
+ * @param hasOwnMtu whether the operator has set its MTU, so that its packets may be smaller than the interface allows
+ */
+public record OverlayNetwork(String name, boolean ingress, List<Subnet> subnets, boolean hasOwnMtu) {}

@@ -1,0 +1,106 @@
+package dev.holdfast.swarm.core.finding;
+
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.OverlayNetwork;
+import dev.holdfast.swarm.core.cluster.Subnet;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.services.ServiceHealth;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Finds overlay networks that use addresses of the hosts' own network. Docker takes their subnets from 10.0.0.0/8
+ * without looking. A container or the ingress mesh then sends its replies to clients into the overlay.
+ */
+public final class SubnetOverlap {
+
+    private static final List<Subnet> REPLACEMENTS = Stream.of("10.255.0.0/24", "172.31.255.0/24", "192.168.255.0/24")
+            .flatMap(cidr -> Subnet.parse(cidr).stream())
+            .toList();
+
+    private SubnetOverlap() {}
+
+    /** An overlap is only a note until it harms: many Swarms use no mesh, or have no client in that range. */
+    static List<Finding> check(World world, ServiceHealth health) {
+        List<OverlayNetwork> networks =
+                world.successfulResult(new Query.ListOverlayNetworks()).orElse(List.of());
+        List<Subnet> local = world.result(new Query.ListLocalSubnets()).orElse(List.of());
+        List<SwarmService> services = world.workload().map(Workload::services).orElse(List.of());
+        boolean portsFail = health.faults().stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.FORWARDING);
+        return check(networks, local, services, portsFail);
+    }
+
+    /**
+     * Returns one finding for each network that overlaps.
+     *
+     * @param local the networks of this host's interfaces, each with the host's own address
+     * @param portsFail whether the packets to some published port get no reply
+     */
+    public static List<Finding> check(
+            List<OverlayNetwork> networks, List<Subnet> local, List<SwarmService> services, boolean portsFail) {
+        List<String> inMesh = services.stream()
+                .filter(service -> service.ports().stream().anyMatch(SwarmService.PublishedPort::ingress))
+                .map(SwarmService::name)
+                .sorted()
+                .toList();
+        List<Subnet> taken = Stream.concat(
+                        local.stream(), networks.stream().flatMap(network -> network.subnets().stream()))
+                .toList();
+        String free = REPLACEMENTS.stream()
+                .filter(candidate -> taken.stream().noneMatch(candidate::overlaps))
+                .findFirst()
+                .map(Subnet::toString)
+                .orElse("A_FREE_SUBNET");
+        List<Finding> findings = new ArrayList<>();
+        for (OverlayNetwork network : networks) {
+            network.subnets().stream()
+                    .filter(subnet -> local.stream().anyMatch(subnet::overlaps))
+                    .findFirst()
+                    .ifPresent(subnet -> {
+                        Finding finding = describe(network, subnet, free, inMesh);
+                        boolean hasThisHost =
+                                local.stream().map(Subnet::address).anyMatch(subnet::contains);
+                        boolean harms = hasThisHost && (network.ingress() ? !inMesh.isEmpty() : portsFail);
+                        findings.add(harms ? finding : finding.asNote());
+                    });
+        }
+        return findings;
+    }
+
+    private static Finding describe(OverlayNetwork network, Subnet subnet, String free, List<String> inMesh) {
+        String name = network.name();
+        String title = "Docker's network " + name + " uses " + subnet + ", as your own network does";
+        if (!network.ingress()) {
+            return new Finding(
+                    FindingCode.SUBNET_OVERLAP,
+                    name,
+                    title,
+                    "Its containers can't reach or answer your devices with such an address.",
+                    "Give the network a free subnet in its stack file, as in ipam: { config: [{ subnet: " + free
+                            + " }] }. Then remove the stack, and deploy it again.");
+        }
+        List<String> remedy = new ArrayList<>();
+        if (!inMesh.isEmpty()) {
+            remedy.add("sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each port of "
+                    + Excerpt.join(", ", inMesh));
+        }
+        remedy.add("sudo docker network rm " + name);
+        remedy.add("sudo docker network create --driver overlay --ingress --subnet " + free + " " + name
+                + "   # repeat it if the old one is not gone yet");
+        if (!inMesh.isEmpty()) {
+            remedy.add(
+                    "sudo docker service update --publish-add PORT:TARGET_PORT SERVICE   # or deploy the stacks again");
+        }
+        return new Finding(
+                FindingCode.SUBNET_OVERLAP,
+                name,
+                title,
+                "A port in the ingress mesh can't answer clients with such an address.",
+                remedy);
+    }
+}

@@ -1,0 +1,139 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
+import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.AddressReport.PortProbeResult;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * The measurements of the clients' path, from which both the holder of an address and the findings follow.
+ *
+ * <ul>
+ *   <li>The ports by which the hosts are compared are probed every second, by two peers of each host. The host itself
+ *       looks for Docker's placeholder socket. The agents share these results.
+ *   <li>Each manager probes the other published ports less often.
+ *   <li>Each two agents exchange overlay packets, and share the result.
+ * </ul>
+ *
+ * @param ports the latest outcome of each probed port
+ * @param failures the ports that have failed lately
+ * @param at the time of the round that made this value
+ */
+public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortFailures> failures, Timestamp at) {
+
+    static Measurements initial(Timestamp now) {
+        return new Measurements(Map.of(), Map.of(), now);
+    }
+
+    /** Returns the reports of this host and of the reachable peers, by agent name. */
+    public static SortedMap<String, AddressReport> reports(World world) {
+        SortedMap<String, AddressReport> reports = peerReports(world);
+        AddressTracking local = world.addressTracking();
+        local.agentName().ifPresent(name -> reports.put(name, local.report()));
+        return reports;
+    }
+
+    /** Returns the reports of the reachable peers, by agent name. */
+    public static SortedMap<String, AddressReport> peerReports(World world) {
+        SortedMap<String, AddressReport> peers = new TreeMap<>();
+        reachablePeers(world).forEach(peer -> peers.put(peer.agent(), peer.serving()));
+        return peers;
+    }
+
+    private static Stream<AgentReport> reachablePeers(World world) {
+        return world.peers().all().stream()
+                .filter(peer -> peer.shutDownAt().isEmpty()
+                        && peer.reportedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, world.now()))
+                .map(KnownPeers.Peer::report);
+    }
+
+    /** Returns the name of the agent on a Swarm node, if it is this one or a reachable peer. */
+    public static Optional<String> agentOn(String nodeId, World world) {
+        return world.isOwnNode(nodeId)
+                ? world.addressTracking().agentName()
+                : reachablePeers(world)
+                        .filter(peer -> peer.isFromNode(nodeId))
+                        .map(AgentReport::agent)
+                        .findFirst();
+    }
+
+    /** Returns the peers to exchange overlay packets with: the address of each in the Swarm, by agent name. */
+    public static SortedMap<String, String> overlayPeers(World world) {
+        SortedMap<String, String> addresses = new TreeMap<>();
+        reachablePeers(world)
+                .filter(peer -> peer.swarm().nodeAddress().isPresent())
+                .limit(AddressReport.MAX_OVERLAY_PROBES)
+                .forEach(peer ->
+                        addresses.put(peer.agent(), peer.swarm().nodeAddress().orElseThrow()));
+        return addresses;
+    }
+
+    /**
+     * Returns the state of the overlay between a host and each other one that it has tested, by agent name. A result
+     * counts once both hosts have it, so that a moment of packet loss has no effect.
+     */
+    public static SortedMap<String, OverlayOutcome> overlayLinks(String host, Map<String, AddressReport> reports) {
+        SortedMap<String, OverlayOutcome> links = new TreeMap<>();
+        Map<String, OverlayOutcome> own =
+                reports.getOrDefault(host, AddressReport.EMPTY).overlayProbes();
+        reports.forEach((peer, report) -> {
+            OverlayOutcome here = own.get(peer);
+            OverlayOutcome there = report.overlayProbes().get(host);
+            if (here != null && there != null) {
+                boolean untested = here == OverlayOutcome.UNTESTED || there == OverlayOutcome.UNTESTED;
+                OverlayOutcome agreed = here == there ? here : OverlayOutcome.PENDING;
+                links.put(peer, untested ? OverlayOutcome.UNTESTED : agreed);
+            }
+        });
+        return links;
+    }
+
+    /** Combines the results of several probers. */
+    public static Map<Endpoint, PortOutcome> merge(Stream<PortProbeResult> results) {
+        Map<Endpoint, PortOutcome> merged = new HashMap<>();
+        results.filter(result -> !result.hostAddress().isBlank())
+                .forEach(result -> result.ports()
+                        .forEach((port, outcome) -> merged.merge(
+                                new Endpoint(result.hostAddress(), port),
+                                outcome,
+                                BinaryOperator.minBy(Comparator.<PortOutcome>naturalOrder()))));
+        return merged;
+    }
+
+    public Optional<PortFailures> failuresOf(Endpoint port) {
+        return Optional.ofNullable(failures.get(port));
+    }
+
+    Measurements update(Observation observation, World world) {
+        if (!(observation instanceof Observation.RoundCompleted)) {
+            return this;
+        }
+        Timestamp now = world.now();
+        Map<Endpoint, PortOutcome> latest =
+                new HashMap<>(world.result(new Query.ProbeServicePorts()).orElse(Map.of()));
+        latest.putAll(merge(reports(world).values().stream().flatMap(report -> report.portProbes().stream())));
+
+        Map<Endpoint, PortFailures> runs = new HashMap<>(failures);
+        runs.entrySet().removeIf(run -> run.getValue().isOver(Optional.ofNullable(latest.get(run.getKey())), now));
+        latest.forEach((port, outcome) -> {
+            PortFailures run = runs.get(port);
+            if (run != null) {
+                runs.put(port, run.with(outcome, now.since(at), now));
+            } else if (outcome != PortOutcome.OPEN) {
+                runs.put(port, PortFailures.begin(outcome, now));
+            }
+        });
+        return new Measurements(latest, runs, now);
+    }
+}
