@@ -224,6 +224,18 @@ public final class AgentProcess implements AutoCloseable {
         return parse(get("/api/v1/cluster").body());
     }
 
+    /** The codes of the errors and warnings that the status shows as causes, sorted. */
+    public List<String> problems() {
+        return cluster()
+                .path("problems")
+                .valueStream()
+                .filter(problem -> !problem.path("severity").asText().equals("note"))
+                .map(problem -> problem.path("code").asText())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
     /** Runs a command that prints JSON. */
     public JsonNode json(String... arguments) {
         return parse(command(arguments));

@@ -3,6 +3,7 @@ package dev.holdfast.lab;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -11,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Swarm's ingress mesh through an update, a restart of an agent, faults of the holder and a heal. A port that is published on every
- * host is asked from outside. Needs a kernel with ip_vs. Exit code 0 if it answered again each time, and the address moved only for a reason.
+ * Swarm's ingress mesh through an overlap of its subnet, an update, a restart of an agent, faults of one host or all,
+ * and a heal. A port that is published on every host is asked from outside. Needs a kernel with ip_vs. Exit code 0 if it answered again each time, and the address moved only for a reason.
  */
 public final class Ingress {
     private static final String VIP = AgentCluster.VIP;
@@ -44,7 +45,11 @@ public final class Ingress {
         List<Dockerd> managers = cluster.managers();
         System.out.printf("Docker %s, Linux %s%n", managers.getFirst().version(), System.getProperty("os.version"));
         System.out.printf("%-44s %-12s %s%n", "event", "asked", "seconds until the port answers there");
-        Instant made = Instant.now();
+        // As if the hosts were in 10.0.0.0/24, which Docker gives to this network.
+        managers.getFirst()
+                .host()
+                .exec("sh", "-c", "yes | docker -H " + managers.getFirst().url() + " network rm ingress");
+        repeat("docker network create --driver overlay --ingress --subnet 10.77.0.0/24 ingress");
         // With a task on each host, every load balancer has to reach other hosts.
         List<String> everywhere = List.of("--mode", "global", "--network", "backend");
         Swarm.createWebService(managers.getFirst(), "api", everywhere);
@@ -53,14 +58,92 @@ public final class Ingress {
                 "page",
                 Stream.concat(everywhere.stream(), Stream.of("--publish", "80:80"))
                         .toList());
-        awaitAnswers("the service is made", managers, made);
         AgentCluster joined = new AgentCluster();
         managers.forEach(engine -> agents.add(joined.add(engine, "holdfast.swarm.heal { hold = 5s, patience = 0s }")));
         cluster.lab().awaitSoleHolder(managers.getFirst().host(), VIP, LIMIT);
         agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", LIMIT));
+        cureOverlap();
         everydayEvents();
+        deadEverywhere();
         heal();
         System.out.println("The ingress mesh held.");
+    }
+
+    /** Follows the commands that the status prints. */
+    private void cureOverlap() {
+        awaitProblems("the mesh has the hosts' subnet", "subnet-overlap");
+        AgentProcess agent = agents.getFirst();
+        String init = agent.host()
+                .exec(
+                        LIMIT,
+                        "sh",
+                        "-c",
+                        "DOCKER_HOST=%s %s init --vip 10.77.0.101 --yes --output - 2>&1"
+                                .formatted(cluster.managers().getFirst().url(), AgentProcess.executable()));
+        String status = agent.tryCommand("status").out();
+        System.out.print(status);
+        if (!Stream.of(init, status, agent.tryCommand("doctor").out())
+                .allMatch(text -> text.contains("[subnet-overlap]"))) {
+            throw new LabException("init, status and doctor must all name the overlap");
+        }
+        Instant begun = Instant.now();
+        status.lines()
+                .map(String::strip)
+                .filter(line -> line.startsWith("sudo docker"))
+                .map(line -> line.replaceFirst("^sudo ", "")
+                        .replaceAll("TARGET_PORT|PORT", "80")
+                        .replace("SERVICE", "page"))
+                .forEach(this::repeat);
+        awaitAnswers("the printed commands have run", cluster.managers(), begun);
+        awaitProblems("the overlap is cured");
+    }
+
+    /** Runs a shell command against the first manager until it succeeds, and agrees to its questions. */
+    private void repeat(String command) {
+        Dockerd manager = cluster.managers().getFirst();
+        Await.until(
+                command,
+                LIMIT,
+                () -> manager.host()
+                        .run(LIMIT, "sh", "-c", "yes | DOCKER_HOST=" + manager.url() + " " + command)
+                        .ok());
+    }
+
+    /** Waits until the status shows these causes and no others. */
+    private void awaitProblems(String event, String... codes) {
+        Instant begun = Instant.now();
+        Await.untilEqual("the problems after: " + event, LIMIT, agents.getFirst()::problems, List.of(codes));
+        System.out.printf(
+                "  %s: the status shows %s after %d s%n",
+                event, List.of(codes), begun.until(Instant.now()).toSeconds());
+    }
+
+    /** As in an LXC container. */
+    private void deadEverywhere() {
+        expectMoves(0, "the mesh forwards on no host", holder -> {
+            // The holder comes last and recovers first, so that no other host is better in between.
+            List<Dockerd> engines = cluster.managers().stream()
+                    .sorted(Comparator.comparing(holder::equals))
+                    .toList();
+            engines.forEach(
+                    engine -> setForwarding(engine, engine.ingressNamespace().toString(), 0));
+            awaitProblems("no host forwards", "service-unreached");
+            System.out.print(agents.getFirst().tryCommand("status").out());
+            engines.reversed()
+                    .forEach(engine ->
+                            setForwarding(engine, engine.ingressNamespace().toString(), 1));
+        });
+    }
+
+    /** The holder's placeholder socket goes on accepting connections. */
+    private void flushRules(Dockerd holder) {
+        holder.host().exec("nft", "flush", "ruleset");
+        awaitAnotherHolder(holder);
+        awaitProblems("the rules are flushed", "docker-rules-missing");
+        System.out.print(agents.getFirst().tryCommand("status").out());
+        holder.stop();
+        holder.restart(cluster.lab());
+        cluster.awaitAllManagers(LIMIT);
     }
 
     private void heal() {
@@ -111,17 +194,30 @@ public final class Ingress {
                 holder -> interruptForwarding(holder, holder.ingressNamespace().toString()));
         // The port then answers only its own host.
         expectMoves(1, "the holder forwards nothing", holder -> interruptForwarding(holder, "/proc/self/ns/net"));
+        expectMoves(1, "the holder's firewall is reloaded", this::flushRules);
     }
 
     /** Turns forwarding off in a network namespace of the holder, until another host serves the address. */
     private void interruptForwarding(Dockerd holder, String namespace) {
-        holder.host().exec("nsenter", "--net=" + namespace, "sysctl", "-w", "net.ipv4.ip_forward=0");
+        setForwarding(holder, namespace, 0);
+        awaitAnotherHolder(holder);
+        Await.until("the page at the new holder", LIMIT, () -> answers(holder(), cluster.managers()));
+        setForwarding(holder, namespace, 1);
+    }
+
+    private static void setForwarding(Dockerd engine, String namespace, int value) {
+        engine.host().exec("nsenter", "--net=" + namespace, "sysctl", "-w", "net.ipv4.ip_forward=" + value);
+    }
+
+    private static void awaitAnotherHolder(Dockerd holder) {
+        Instant begun = Instant.now();
         Await.until(
                 "the address to leave " + holder.host(),
                 LIMIT,
                 () -> !holder.host().holds(VIP));
-        Await.until("the page at the new holder", LIMIT, () -> answers(holder(), cluster.managers()));
-        holder.host().exec("nsenter", "--net=" + namespace, "sysctl", "-w", "net.ipv4.ip_forward=1");
+        System.out.printf(
+                "  the address has left after %d ms%n",
+                begun.until(Instant.now()).toMillis());
     }
 
     private void expectMoves(int expected, String name, Consumer<Dockerd> event) {
@@ -132,6 +228,7 @@ public final class Ingress {
             Instant begun = Instant.now();
             event.accept(first);
             awaitAnswers(name, cluster.managers(), begun);
+            awaitProblems(name);
             Dockerd last = holder();
             Await.holdsFor(
                     "the address stays",

@@ -51,6 +51,7 @@ class AddressFollowsProxyTest {
                 .doesNotContain(
                         "weight-too-small",
                         "ports-unreachable",
+                        "service-unreached",
                         "address-claimed-twice",
                         "nobody-takes-over",
                         "port-not-at-vip");

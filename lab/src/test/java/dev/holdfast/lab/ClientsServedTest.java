@@ -1,0 +1,69 @@
+package dev.holdfast.lab;
+
+import static dev.holdfast.lab.AgentCluster.VIP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Faults that only clients notice, on hosts that init and join have set up. {@link Ingress} has those of the mesh. */
+@EndToEnd
+@Tag("soak")
+class ClientsServedTest {
+    private static final Duration LIMIT = Duration.ofMinutes(3);
+
+    @Test
+    void leavesHolderThatDropsOverlayPackets(Lab lab) {
+        SwarmCluster cluster = SwarmCluster.start(lab, 1, 2);
+        Dockerd holder = cluster.managers().getFirst();
+        List<String> overlay = List.of("--network=backend", "--endpoint-mode=dnsrr");
+        Swarm.createWebService(
+                holder,
+                "proxy",
+                Stream.concat(overlay.stream(), Swarm.AT_PORT_80_OF_EACH_HOST.stream())
+                        .toList());
+        Swarm.createWebService(
+                holder,
+                "db",
+                Stream.concat(overlay.stream(), Stream.of("--constraint=node.hostname==w2"))
+                        .toList());
+        AgentCluster joined = new AgentCluster();
+        List<AgentProcess> agents =
+                cluster.engines().stream().map(engine -> joined.add(engine, "")).toList();
+        BooleanSupplier served = () -> cluster.gateway()
+                .succeeds(
+                        "sh",
+                        "-c",
+                        "curl -s -m 2 --noproxy '*' 'http://%s%sdb' | grep w2".formatted(VIP, WebPages.ASK));
+        lab.awaitSoleHolder(holder.host(), VIP, LIMIT);
+        Await.until("the database through the proxy", LIMIT, served);
+        Await.untilEqual("the problems", LIMIT, agents.getLast()::problems, List.of());
+
+        holder.host()
+                .exec(
+                        "nft",
+                        "add table inet lab; add chain inet lab in { type filter hook input priority -10; };"
+                                + " add rule inet lab in udp dport 4789 drop");
+        Instant dropped = Instant.now();
+        assertThat(served.getAsBoolean()).isFalse();
+
+        Await.untilEqual("the problems", LIMIT, agents.getLast()::problems, List.of("overlay-packets-lost"));
+        Await.until("the database through another proxy", LIMIT, served);
+        System.out.println(
+                "Named and served again after " + dropped.until(Instant.now()).toSeconds() + " s");
+        System.out.println(agents.getFirst().tryCommand("status").out());
+
+        String doctor = agents.getFirst().tryCommand("doctor").out();
+        System.out.println(doctor);
+        doctor.lines()
+                .filter(line -> line.strip().startsWith("nft insert"))
+                .forEach(line -> holder.host().exec("sh", "-c", line));
+        Await.untilEqual("the problems", LIMIT, agents.getLast()::problems, List.of());
+        assertThat(holder.host().holds(VIP)).isFalse();
+    }
+}
