@@ -89,10 +89,11 @@ public final class LinuxHostGateway implements HostGateway {
         if (outcome.isSuccess()) {
             return new ApiReply.Ok<>(command + " succeeded");
         }
+        LOG.warn("Swarm: {} failed: {}", command, outcome.describeWithStderr());
         // NOT_RUNNING means that the command had no effect. After NO_ANSWER, Docker may have been restarted.
         boolean neverStarted = outcome instanceof ScriptResult.NotStarted || outcome instanceof ScriptResult.Unsafe;
         ConnectionFault fault = neverStarted ? ConnectionFault.NOT_RUNNING : ConnectionFault.NO_ANSWER;
-        return new ApiReply.Failed<>(fault, command + ": " + outcome.describeWithStderr());
+        return new ApiReply.Failed<>(fault, command + ": " + outcome.describe());
     }
 
     @Override

@@ -220,7 +220,7 @@ final class HookQueue {
                     String.join(" | ", result.stderrLines()));
         }
         if (!result.isSuccess()) {
-            counters.recordFailure(subject, command, event.state() + " failed: " + result.describeWithStderr());
+            counters.recordFailure(subject, command, event.state() + " failed: " + result.describe());
             LOG.warn(
                     "({}) hook {} for {} failed: {}",
                     subject,

@@ -18,7 +18,7 @@ public sealed interface ScriptResult {
         return List.of();
     }
 
-    /** Returns a description for the log, which includes the last line of a failed script's stderr. */
+    /** Returns a description for the log only, which includes the last line of a failed script's stderr. */
     default String describeWithStderr() {
         return isSuccess() || stderrLines().isEmpty()
                 ? describe()

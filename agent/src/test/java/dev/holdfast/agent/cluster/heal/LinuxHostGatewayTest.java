@@ -1,5 +1,9 @@
 package dev.holdfast.agent.cluster.heal;
 
+import java.util.List;
+import java.net.URI;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.ApiReply;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,7 +15,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import org.junit.jupiter.api.Test;
 
-/** A listening socket that the test does not read plays Docker's placeholder. The kernel is the real one. */
+/** Runs against the real kernel. A listening socket that the test does not read plays Docker's placeholder. */
 class LinuxHostGatewayTest {
     private final LinuxHostGateway host =
             new LinuxHostGateway(SwarmConfig.DEFAULT_DOCKER_HOST, (_, _) -> OverlayOutcome.UNTESTED);
@@ -40,5 +44,14 @@ class LinuxHostGatewayTest {
                 assertThat(host.endsAtPlaceholder(port, /* inMesh= */ false)).isFalse();
             }
         }
+    }
+
+    @Test
+    void keepsOutputOfFailedRestartCommandOutOfReply() {
+        ApiReply<String> reply = host.restartDocker(List.of("/bin/sh", "-c", "uname >&2; exit 3"));
+
+        assertThat(reply)
+                .isEqualTo(new ApiReply.Failed<>(
+                        ConnectionFault.NO_ANSWER, "[/bin/sh, -c, uname >&2; exit 3]: exit status 3"));
     }
 }

@@ -107,6 +107,17 @@ class NotifyHooksTest {
     }
 
     @Test
+    void keepsOutputOfFailedHookOutOfStatus() throws InterruptedException {
+        Hook hook = ConfigFixtures.hook(shellCommand("echo s3cret; echo s3cret >&2; exit 3"));
+        notifier.replaceHooks(Map.of("VI_1", forEveryState(hook)));
+        notifier.onTransition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.close(TIMEOUT);
+        assertThat(notifier.totals().failing())
+                .containsExactly(
+                        new HookCounters.Totals.Failing("VI_1", "hook /bin/sh for MASTER failed: exit status 3"));
+    }
+
+    @Test
     void clearsFailureOfHookRemovedByReload() throws InterruptedException {
         NotifyConfig broken = forEveryState(ConfigFixtures.hook("/bin/false"));
         notifier.replaceHooks(Map.of("VI_1", broken));

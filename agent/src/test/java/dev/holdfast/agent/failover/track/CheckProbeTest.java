@@ -150,6 +150,25 @@ class CheckProbeTest {
         await().until(() -> detail().equals("the port is closed"));
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "s3cret\r\n\r\n",
+                "HTTP/1.1 s3cret\r\n\r\n",
+                "HTTP/1.1 500 s3cret\r\nContent-Length: 6\r\n\r\ns3cret",
+                "HTTP/1.1 200 OK\r\nContent-Length: s3cret\r\n\r\n",
+                "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\ns3cret\r\n",
+                "HTTP/1.1 401 No\r\nWWW-Authenticate: s3cret\r\nContent-Length: 0\r\n\r\n",
+                "HTTP/1.1 305 Use Proxy\r\nLocation: s3cret://\r\nContent-Length: 0\r\n\r\n"
+            })
+    void keepsResponseOutOfStatus(String response) throws IOException {
+        try (HangingServer server = new HangingServer(response)) {
+            track(http("http://127.0.0.1:" + server.port() + "/", 204, 204, /* verify= */ true), SHORT_TIMEOUT);
+            awaitState(RiseFall.State.DOWN);
+            assertThat(detail()).doesNotContain("s3cret");
+        }
+    }
+
     /** The server hangs before its response, in the headers, in the body, or between chunks. */
     @ParameterizedTest
     @ValueSource(
