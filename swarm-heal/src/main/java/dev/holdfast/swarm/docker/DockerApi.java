@@ -137,15 +137,21 @@ record DockerApi(DockerClient client, Duration timeout) {
      * change makes the update fail. An unmodified spec is not written.
      */
     ApiReply<String> update(String path, Consumer<ObjectNode> change) {
-        return updateWithOptions(path, "", change);
+        return updateWithOptions(path, "", /* always= */ false, change);
+    }
+
+    /** Writes the spec of a Swarm object back unchanged, which only adds an entry to the Raft log. */
+    ApiReply<String> rewrite(String path) {
+        return updateWithOptions(path, "", /* always= */ true, _ -> {});
     }
 
     /** Like {@link #update} for a service, which keeps its registry credentials for private images. */
     ApiReply<String> updateService(String serviceId, Consumer<ObjectNode> change) {
-        return updateWithOptions("/services/" + serviceId, "&registryAuthFrom=spec", change);
+        return updateWithOptions("/services/" + serviceId, "&registryAuthFrom=spec", /* always= */ false, change);
     }
 
-    private ApiReply<String> updateWithOptions(String path, String options, Consumer<ObjectNode> change) {
+    private ApiReply<String> updateWithOptions(
+            String path, String options, boolean always, Consumer<ObjectNode> change) {
         return get(path, RawObject.class).flatMap(item -> {
             ObjectNode spec = item.spec();
             if (spec == null || item.version() == null) {
@@ -153,7 +159,7 @@ record DockerApi(DockerClient client, Duration timeout) {
             }
             ObjectNode before = spec.deepCopy();
             change.accept(spec);
-            if (spec.equals(before)) {
+            if (!always && spec.equals(before)) {
                 return new ApiReply.Ok<>("done");
             }
             long version = orZero(item.version().getIndex());

@@ -10,9 +10,12 @@ import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The Docker requests of {@code holdfast pin}. The healing loop makes none of them. */
 public final class DockerUserPins {
+    private static final Logger LOG = LoggerFactory.getLogger(DockerUserPins.class);
     private static final String STACK_LABEL = "com.docker.stack.namespace";
 
     private final DockerApi api;
@@ -42,8 +45,18 @@ public final class DockerUserPins {
     }
 
     /** Adds a constraint, and marks a stack's service with {@value SwarmService#UNSAVED_LABEL}. Requires a leader. */
-    public ApiReply<String> addConstraint(String serviceId, String constraint) {
-        return api.updateService(serviceId, spec -> addConstraint(spec, constraint));
+    public ApiReply<String> addConstraint(String serviceId, String constraint, String ownNodeId) {
+        ApiReply<String> reply = api.updateService(serviceId, spec -> addConstraint(spec, constraint));
+        if (reply instanceof ApiReply.Ok<String>) {
+            // Raft saves that an entry is committed only with the next one, so a force after a power cut drops the
+            // last. Rewriting a node restarts no task and, unlike a service, costs no rollback.
+            ApiReply<String> nextWrite = api.rewrite("/nodes/" + ownNodeId);
+            if (!(nextWrite instanceof ApiReply.Ok<String>)) {
+                LOG.warn(
+                        "Swarm: a power cut before the Swarm's next change may undo the pin: {}", nextWrite.describe());
+            }
+        }
+        return reply;
     }
 
     static void addConstraint(ObjectNode spec, String constraint) {

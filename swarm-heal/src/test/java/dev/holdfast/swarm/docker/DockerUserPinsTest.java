@@ -3,6 +3,7 @@ package dev.holdfast.swarm.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.core.cluster.ApiReply;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +26,29 @@ class DockerUserPinsTest {
                 {"Labels": {"com.docker.stack.namespace": "shop", "holdfast.add-to-stack-file": "node.hostname==a"},
                  "UpdateConfig": {"Order": "start-first"},
                  "TaskTemplate": {"Placement": {"Constraints": ["node.role==manager", "node.hostname==a"]}}}"""));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {200, 500})
+    void followsPinWithWriteThatChangesNothingAndMayFail(int statusOfSecondWrite) throws Exception {
+        StubDockerServer docker = new StubDockerServer();
+        try {
+            docker.respond("/services/db", 200, "{\"Version\": {\"Index\": 7}, \"Spec\": {}}");
+            docker.respond("/nodes/m1", 200, "{\"Version\": {\"Index\": 3}, \"Spec\": {\"Role\": \"manager\"}}");
+            docker.respond("/nodes/m1/update", statusOfSecondWrite, "{}");
+
+            var reply = new DockerUserPins(docker.client()).addConstraint("db", "node.hostname==a", "m1");
+
+            assertThat(reply).isInstanceOf(ApiReply.Ok.class);
+            assertThat(docker.requests())
+                    .filteredOn(request -> request.startsWith("POST"))
+                    .containsExactly(
+                            "POST /services/db/update?version=7&registryAuthFrom=spec "
+                                    + "{\"TaskTemplate\":{\"Placement\":{\"Constraints\":[\"node.hostname==a\"]}}}",
+                            "POST /nodes/m1/update?version=3 {\"Role\":\"manager\"}");
+        } finally {
+            docker.stop();
+        }
     }
 
     @Test

@@ -69,7 +69,11 @@ public record PinHandler(SwarmSupervisor swarm) {
                         candidate.pin().isPresent() && Request.of(candidate).equals(request))
                 .findFirst()
                 .orElseThrow(() -> new ControlException("it has changed meanwhile. Run this command again"));
-        require(docker(reconciler).addConstraint(service.id(), request.constraint()));
+        require(docker(reconciler)
+                .addConstraint(
+                        service.id(),
+                        request.constraint(),
+                        reconciler.world().nodeId().orElseThrow()));
         LOG.info("Swarm: an operator has pinned service {} with {}", service.name(), request.constraint());
         // A status right after this command must not repeat the warning.
         reconciler.query(new Query.ListServices());
