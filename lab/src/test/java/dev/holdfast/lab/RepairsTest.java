@@ -157,7 +157,7 @@ class RepairsTest {
                     trial.agent(master).process().awaitLine("[services-run]", REPAIR);
                     assertThat(trial.agent(master).command("status", "localhost"))
                             .containsPattern(
-                                    "Services: +\\d services ran before, and all run; a force would stop \\d container");
+                                    "Services: +\\d services ran before, and all run.*; a force would stop \\d container");
 
                     worker.docker("rm", "--force", containers(worker, "db").getFirst());
 

@@ -97,6 +97,16 @@ class IncidentTextsTest {
     }
 
     @Test
+    void waitWithLostReplicasNamesHealNow() throws IOException {
+        cluster.swarm().deploy("shop_web", "cube03");
+        start();
+        step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 120);
+        status(cube03);
+        step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 60);
+        finish("replicas-lost", "2 of 3 hosts are down", "The Swarm has no leader");
+    }
+
+    @Test
     void twoRebootsAtOnceAreUrgent() throws IOException {
         start();
         step("cube01 and cube02 shut down", () -> List.of(cube01, cube02).forEach(Host::shutDown), 60);

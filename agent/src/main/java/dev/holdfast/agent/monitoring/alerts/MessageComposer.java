@@ -5,6 +5,7 @@ import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.status.ClusterFindings;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.PlanReport;
 import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
@@ -12,6 +13,7 @@ import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -176,8 +178,7 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         Optional<String> delay = healer.flatMap(this::formatDelay);
         if (cluster.isHealWithheld()) {
             String period = delay.map(time -> "for the next " + time).orElse("for now");
-            return Printable.shortLine("Holdfast does not repair it " + period + ". The host that would do it says: "
-                    + healer.orElseThrow().forcePlan().explanation() + ".");
+            return "Holdfast does not repair it " + period + ". " + explainWait(healer.orElseThrow());
         }
         if (cluster.report().agents().stream()
                 .anyMatch(agent -> agent.isUnreachableBecause(ClusterReport.UnreachableReason.EXPECTED_BACK))) {
@@ -185,6 +186,27 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
         }
         return "Holdfast will repair it" + TextFormat.prefixIfPresent(" in ", delay)
                 + ", if that is safe and brings a service back. Otherwise it waits longer for the hosts.";
+    }
+
+    /** Names {@code heal now} only if the healer merely waits for the hosts, and no safeguard objects. */
+    private String explainWait(SwarmReport healer) {
+        PlanReport plan = healer.forcePlan();
+        List<String> degraded =
+                healer.services().map(services -> services.outage().degraded()).orElse(List.of());
+        if (degraded.isEmpty() || !(plan.hasReason(Reason.SERVICES_RUN) || plan.hasReason(Reason.EXPECTED_BACK))) {
+            return Printable.shortLine("The host that would do it says: " + plan.explanation() + ".");
+        }
+        String host = cluster.respondingHosts().stream()
+                .filter(report -> report.swarm().equals(Optional.of(healer)))
+                .findFirst()
+                .orElseThrow()
+                .node();
+        return "It waits for the hosts, because a repair interrupts services.\n"
+                + Printable.shortLine(String.join(", ", degraded))
+                + (degraded.size() == 1 ? " has" : " have")
+                + " lost replicas, and a proxy may still send requests to them."
+                + " If clients get errors and the lost hosts are really off, run on " + host
+                + ": sudo holdfast heal now";
     }
 
     private Optional<String> formatDelay(SwarmReport swarm) {

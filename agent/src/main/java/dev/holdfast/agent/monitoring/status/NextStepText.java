@@ -59,7 +59,7 @@ final class NextStepText {
                         + ", the agent checks the other conditions: the managers, the witnesses, the advertise address."
                         + " It waits longer while every service still runs";
             case SERVICES_RUN, EXPECTED_BACK, NEWER_STATE_UNREACHABLE ->
-                "if the others are not back" + when + ", " + force + "; to do it now: holdfast heal now";
+                "if the others are not back" + when + ", " + force + "; to do it now: sudo holdfast heal now";
             case BOOT_GRACE, RETURN_GRACE, MANAGER_RECENTLY_LOST ->
                 "if the others are not back" + when
                         + ", the agent checks the other conditions. If you know that they stay away: holdfast heal now";

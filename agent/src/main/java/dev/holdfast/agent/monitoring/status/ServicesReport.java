@@ -35,11 +35,16 @@ public record ServicesReport(
      * @param running the number of services that are still running
      * @param localContainers the number of service containers on this host, which a forced new cluster would stop
      * @param expectedBack the unreachable managers that are expected to return, each with the reason
+     * @param degraded the services that still run, but have lost replicas
      */
     @JsonInclude(NON_ABSENT)
     public record OutageEstimate(
-            Optional<Integer> running, Optional<Integer> localContainers, List<String> expectedBack) {
-        static final OutageEstimate EMPTY = new OutageEstimate(Optional.empty(), Optional.empty(), List.of());
+            Optional<Integer> running,
+            Optional<Integer> localContainers,
+            List<String> expectedBack,
+            List<String> degraded) {
+        static final OutageEstimate EMPTY =
+                new OutageEstimate(Optional.empty(), Optional.empty(), List.of(), List.of());
     }
 
     /**
@@ -96,7 +101,10 @@ public record ServicesReport(
 
     static ServicesReport of(Outage outage) {
         OutageEstimate estimate = new OutageEstimate(
-                Optional.of(outage.runningServices()), outage.localContainers(), outage.expectedBack());
+                Optional.of(outage.runningServices()),
+                outage.localContainers(),
+                outage.expectedBack(),
+                Excerpt.of(outage.degradedServices()));
         return new ServicesReport(
                 outage.known(), outage.describe(), Excerpt.of(outage.stoppedServices()), estimate, Checks.EMPTY);
     }

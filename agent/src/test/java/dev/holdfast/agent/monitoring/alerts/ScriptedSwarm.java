@@ -44,7 +44,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The Docker side of a {@link ScriptedCluster}: three managers and their services of one replica each. It answers
+ * The Docker side of a {@link ScriptedCluster}: three managers and their services. It answers
  * the healer's queries and carries out its operations, with the delays that real engines show. Times are in seconds.
  */
 public final class ScriptedSwarm {
@@ -124,9 +124,10 @@ public final class ScriptedSwarm {
         }
     }
 
-    /** A service and its tasks, of which the last is the current one. */
+    /** One replica of a service, and its tasks, of which the last is the current one. */
     public final class Service {
         private final String name;
+        private final int slot;
         private final Map<String, String> labels = new HashMap<>();
         private final List<SwarmTask> tasks = new ArrayList<>();
         private List<String> constraints = List.of();
@@ -137,6 +138,7 @@ public final class ScriptedSwarm {
 
         private Service(String name, Node node) {
             this.name = name;
+            this.slot = countReplicas(name) + 1;
             this.node = node;
             addTask(TaskState.RUNNING, TaskState.RUNNING);
         }
@@ -169,10 +171,10 @@ public final class ScriptedSwarm {
 
         private void addTask(TaskState desired, TaskState state) {
             tasks.add(new SwarmTask(
-                    name + tasks.size(),
+                    name + "." + slot + "." + tasks.size(),
                     name,
                     Optional.of(node.id()).filter(_ -> state != TaskState.PENDING),
-                    1,
+                    slot,
                     desired,
                     // A task that sits out its restart delay is reported so, even if no node would take it.
                     desired == TaskState.READY ? TaskState.WAITING : state,
@@ -234,7 +236,7 @@ public final class ScriptedSwarm {
             return new SwarmService(
                     name,
                     name,
-                    new SwarmService.Mode.Replicated(1),
+                    new SwarmService.Mode.Replicated(countReplicas(name)),
                     labels,
                     List.of(),
                     version,
@@ -257,6 +259,12 @@ public final class ScriptedSwarm {
         leaderSince = leader.startedAt;
     }
 
+    private int countReplicas(String name) {
+        return (int)
+                services.stream().filter(service -> service.name.equals(name)).count();
+    }
+
+    /** Deploys a service, or one more replica of it. */
     public Service deploy(String name, String host) {
         services.add(new Service(name, node("id-" + host)));
         return services.getLast();
@@ -399,7 +407,10 @@ public final class ScriptedSwarm {
                     case Query.ListServices _
                     when hasLeader ->
                         new ApiReply.Ok<>(new Workload(
-                                services.stream().map(Service::describe).toList(),
+                                services.stream()
+                                        .map(Service::describe)
+                                        .distinct()
+                                        .toList(),
                                 services.stream()
                                         .flatMap(service -> service.tasks.stream())
                                         .toList(),

@@ -203,7 +203,10 @@ final class SampleReports {
 
     private static ServicesReport services() {
         var outage = new ServicesReport.OutageEstimate(
-                /* running= */ Optional.of(4), /* localContainers= */ Optional.of(2), List.of("cube03"));
+                /* running= */ Optional.of(4),
+                /* localContainers= */ Optional.of(2),
+                List.of("cube03"),
+                List.of("web"));
         var checks = new ServicesReport.Checks(
                 /* total= */ Optional.of(5),
                 /* networkUp= */ Optional.of(true),

@@ -26,6 +26,7 @@ import java.util.function.Predicate;
  *
  * @param known whether this agent knows where the tasks ran before the leader was lost
  * @param stoppedServices the names of the services that no longer have a running task
+ * @param degradedServices the names of the essential services that still run, but have lost tasks with their nodes
  * @param runningServices the number of services that still have a running task
  * @param localContainers the number of service containers on this host, if Docker has listed them
  * @param expectedBack the unreachable managers that are probably in maintenance, each with the reason
@@ -36,6 +37,7 @@ import java.util.function.Predicate;
 public record Outage(
         boolean known,
         List<String> stoppedServices,
+        List<String> degradedServices,
         int runningServices,
         Optional<Integer> localContainers,
         List<String> expectedBack,
@@ -76,6 +78,7 @@ public record Outage(
         return new Outage(
                 /* known= */ false,
                 /* stoppedServices= */ List.of(),
+                /* degradedServices= */ List.of(),
                 /* runningServices= */ 0,
                 localContainers,
                 /* expectedBack= */ List.of(),
@@ -89,6 +92,7 @@ public record Outage(
         Set<String> survivingNodes = survivors.nodeIds();
         Predicate<TaskMap.Service> stillRuns = stillRuns(world, survivors);
         List<String> stopped = new ArrayList<>();
+        List<String> degraded = new ArrayList<>();
         List<String> unschedulable = new ArrayList<>();
         List<String> nonEssential = new ArrayList<>();
         int running = 0;
@@ -100,6 +104,9 @@ public record Outage(
                     !service.startingOn().isEmpty() && Collections.disjoint(service.startingOn(), survivingNodes);
             if (stillRuns.test(service)) {
                 running++;
+                if (spec.isEssential() && !survivingNodes.containsAll(service.runningOn())) {
+                    degraded.add(spec.name());
+                }
             } else if (wasRunning || wasStartingOnLostNode) {
                 stopped.add(spec.name());
                 if (!isSchedulable(service, survivingNodes, taskMap)) {
@@ -112,6 +119,7 @@ public record Outage(
         return new Outage(
                 /* known= */ true,
                 stopped,
+                degraded,
                 running,
                 localContainers,
                 findExpectedBack(world, survivors, leaderLostAt),
@@ -188,6 +196,7 @@ public record Outage(
     /** Describes for users which services run, which have stopped, and what a force would stop. */
     public String describe() {
         return describeServices()
+                + (degradedServices.isEmpty() ? "" : "; with lost replicas: " + Excerpt.join(", ", degradedServices))
                 + (unschedulable.isEmpty() ? "" : "; a leader could not start " + Excerpt.join(", ", unschedulable))
                 + (nonEssential.isEmpty() ? "" : "; not essential: " + Excerpt.join(", ", nonEssential))
                 + "; a force would stop " + describeLocalContainers() + " here, and restart Docker";

@@ -45,6 +45,7 @@ class OutageTest {
         Outage outage = swarm.poll().loseLeader().outage();
         assertThat(outage.known()).isTrue();
         assertThat(outage.stoppedServices()).containsExactly("db");
+        assertThat(outage.degradedServices()).containsExactly("web");
         assertThat(outage.runningServices()).isEqualTo(1);
         assertThat(outage.localContainers()).hasValue(1);
         assertThat(outage.expectedBack()).isEmpty();
@@ -54,6 +55,8 @@ class OutageTest {
 
         swarm.reachable("m3");
         assertThat(swarm.outage().runningServices()).isEqualTo(2);
+        swarm.reachable("m2");
+        assertThat(swarm.outage().degradedServices()).isEmpty();
     }
 
     /**
