@@ -195,7 +195,8 @@ public final class SwarmFixtures {
                         List.of(),
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
-                        /* sharedData= */ false));
+                        /* sharedData= */ false,
+                        /* periodic= */ false));
     }
 
     /** Returns the task "t1" of a service, running on the local node. */

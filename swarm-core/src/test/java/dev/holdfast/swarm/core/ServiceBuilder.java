@@ -77,7 +77,8 @@ public final class ServiceBuilder {
                         List.of(),
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
-                        /* sharedData= */ false));
+                        /* sharedData= */ false,
+                        /* periodic= */ false));
     }
 
     public static SwarmService.Mode mode(int replicas) {

@@ -18,6 +18,7 @@ import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode.Traits;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,8 @@ import java.util.Optional;
  * input for {@link Placements}.
  */
 final class DockerPlacements {
+    /** A database may have a restart delay of a minute or two, and must not be taken for a job. */
+    private static final Duration MIN_JOB_PERIOD = Duration.ofMinutes(5);
 
     private DockerPlacements() {}
 
@@ -44,7 +47,8 @@ final class DockerPlacements {
                 architectures.contains("") ? List.of() : architectures,
                 new Placements.Resources(orZero(reserved.getNanoCPUs()), orZero(reserved.getMemoryBytes())),
                 isOnePerNode(service),
-                data == DataLocation.SHARED);
+                data == DataLocation.SHARED,
+                orZero(service.restartPolicy().getDelay()) >= MIN_JOB_PERIOD.toNanos());
     }
 
     /** Returns whether a node runs at most one replica, and every replica would mount the same data there. */

@@ -380,7 +380,8 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         List.of(),
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
-                        /* sharedData= */ false));
+                        /* sharedData= */ false,
+                        /* periodic= */ false));
     }
 
     @Override

@@ -248,7 +248,8 @@ public final class ScriptedSwarm {
                             List.of(),
                             Placements.Resources.ZERO,
                             /* onePerNode= */ false,
-                            /* sharedData= */ false));
+                            /* sharedData= */ false,
+                            /* periodic= */ nightly));
         }
     }
 

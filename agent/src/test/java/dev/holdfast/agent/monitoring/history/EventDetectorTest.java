@@ -444,11 +444,13 @@ class EventDetectorTest {
                         List.of(),
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
-                        /* sharedData= */ false));
+                        /* sharedData= */ false,
+                        /* periodic= */ false));
         return new TaskMap.Service(
                 spec,
                 /* runningOn= */ Set.of(),
                 /* startingOn= */ Set.of(),
+                /* waitingOn= */ Set.of(),
                 /* eligibleNodes= */ Optional.empty(),
                 /* dataLocation= */ null);
     }

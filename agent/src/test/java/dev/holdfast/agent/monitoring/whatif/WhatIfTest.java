@@ -95,7 +95,8 @@ class WhatIfTest {
                         List.of(),
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
-                        /* sharedData= */ false));
+                        /* sharedData= */ false,
+                        /* periodic= */ false));
     }
 
     /** Returns the forecast, as JSON, for the loss of the given hosts, networks or witnesses, separated by spaces. */

@@ -76,13 +76,15 @@ public record SwarmService(
      * @param architectures the CPU architectures that the image supports; empty means all
      * @param onePerNode whether a node runs at most one replica, and every replica would mount the same data there
      * @param sharedData whether the service has data, and all of it is on shared storage as seen from this host
+     * @param periodic whether the restart delay is so long that the service must be a periodic job
      */
     public record Template(
             List<String> constraints,
             List<String> architectures,
             Placements.Resources reserved,
             boolean onePerNode,
-            boolean sharedData) {}
+            boolean sharedData,
+            boolean periodic) {}
 
     /**
      * A port that is published to clients outside the Swarm.

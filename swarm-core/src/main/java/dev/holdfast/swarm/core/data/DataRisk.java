@@ -125,6 +125,16 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
                 && eligible.get().stream().map(taskMap::hostOf).noneMatch(host::equals);
     }
 
+    /**
+     * Returns whether to pin the service before its tasks stop. Swarm never replaces the task of a one-shot service. A
+     * job whose next run waits away from its data is left there, because the pin would start it at once.
+     */
+    boolean shouldPin(TaskMap taskMap) {
+        boolean wouldStartJob = spec().template().periodic()
+                && !service.waitingOn().stream().map(taskMap::hostOf).allMatch(dataHosts::contains);
+        return !spec().oneShot() && !wouldStartJob;
+    }
+
     /** Returns the pin that protects the service, or empty if the service cannot be pinned. */
     public Optional<Operation.ServicePin> pin() {
         if (kind != Kind.PINNABLE) {

@@ -94,7 +94,7 @@ public final class DataSafety {
                 || !taskMap.isRunning(risk.service())
                 || nodes.stream().anyMatch(node -> hasDataOn(risk, node, taskMap));
         return planPins(
-                pinsFor(risks.stream().filter(risk -> !risk.spec().oneShot()).filter(mayMove), taskMap));
+                pinsFor(risks.stream().filter(risk -> risk.shouldPin(taskMap)).filter(mayMove), taskMap));
     }
 
     /** Checks, on a manager, whether another node may leave the Swarm in order to rejoin it. */
@@ -111,7 +111,7 @@ public final class DataSafety {
                 .filter(risk -> nodeIsUp && risk.service().runningOn().contains(nodeId))
                 .toList();
         List<DataRisk> withDataOnNode = risks.stream()
-                .filter(risk -> !risk.spec().oneShot() && hasDataOn(risk, nodeId, taskMap))
+                .filter(risk -> risk.shouldPin(taskMap) && hasDataOn(risk, nodeId, taskMap))
                 .toList();
         return refuseOrPin(/* mustBePinnable= */ stoppedByLeave, /* toPin= */ withDataOnNode, taskMap);
     }
@@ -179,8 +179,7 @@ public final class DataSafety {
     /** Returns the pins to add right after a force. Services that cannot be pinned are skipped. */
     public static List<Operation.ServicePin> pinsForForce(World world) {
         TaskMap taskMap = world.persistentState().taskMap();
-        return pinsFor(
-                DataRisk.findAll(taskMap).stream().filter(risk -> !risk.spec().oneShot()), taskMap);
+        return pinsFor(DataRisk.findAll(taskMap).stream().filter(risk -> risk.shouldPin(taskMap)), taskMap);
     }
 
     /**

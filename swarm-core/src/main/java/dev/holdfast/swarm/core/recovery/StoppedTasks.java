@@ -48,11 +48,24 @@ public final class StoppedTasks {
             List<SwarmTask> rivals = slot.stream()
                     .filter(other -> !exitedOnOurStop || !wasDrained(other))
                     .toList();
-            if (hasEnded(task) && isLastInSlot(task, rivals)) {
+            if (hasEnded(task) && isLastInSlot(task, rivals) && !awaitsNextRun(slot, entriesByTaskId.keySet())) {
                 findStoppingAction(task, slot, entriesByTaskId, force).ifPresent(entry -> unreplaced.put(task, entry));
             }
         }
         return Map.copyOf(unreplaced);
+    }
+
+    /**
+     * Returns whether the slot waits out a long restart delay, and this agent has not interrupted its last run. A restart
+     * of Docker ends the waiting task, but that one never ran.
+     */
+    private static boolean awaitsNextRun(List<SwarmTask> slot, Set<String> stoppedIds) {
+        return slot.stream().anyMatch(StoppedTasks::isDelayed)
+                && slot.stream()
+                        .filter(task -> task.state() == TaskState.COMPLETE || stoppedIds.contains(task.id()))
+                        .max(Comparator.comparing(SwarmTask::timestamp))
+                        .filter(lastRun -> stoppedIds.contains(lastRun.id()))
+                        .isEmpty();
     }
 
     private static Optional<ActionHistory.Entry> findStoppingAction(
@@ -78,14 +91,16 @@ public final class StoppedTasks {
 
     /**
      * Returns whether a service may be restarted. A restart replaces all of its tasks, so it is not allowed if one
-     * of them has finished its work and would run a second time.
+     * of them has finished its work or waits for its next run.
      */
     public static boolean mayStart(SwarmService service, List<SwarmTask> serviceTasks, Set<SwarmTask> unreplaced) {
         var slotOf = SwarmTask.bySlot(serviceTasks);
         boolean hasFinishedTask = serviceTasks.stream()
                 .filter(task -> !unreplaced.contains(task))
                 .anyMatch(task -> task.state() == TaskState.COMPLETE && isLastInSlot(task, slotOf.apply(task)));
-        return service.wantsTasks() && !service.oneShot() && !hasFinishedTask;
+        boolean hasWaitingTask = serviceTasks.stream()
+                .anyMatch(task -> isDelayed(task) && slotOf.apply(task).stream().noneMatch(unreplaced::contains));
+        return service.wantsTasks() && !service.oneShot() && !hasFinishedTask && !hasWaitingTask;
     }
 
     private static boolean hasEnded(SwarmTask task) {

@@ -117,6 +117,7 @@ public record TaskMap(
      *
      * @param runningOn the nodes where a task ran, including nodes that have just been lost
      * @param startingOn the nodes where a task was about to run
+     * @param waitingOn the nodes where a task waited out a long restart delay; an empty id if it had no node yet
      * @param eligibleNodes the nodes that the placement constraints allow; absent if they allow every node
      * @param dataLocation where the service keeps its data, as reported by the hosts that last ran it
      */
@@ -124,6 +125,7 @@ public record TaskMap(
             SwarmService spec,
             Set<String> runningOn,
             Set<String> startingOn,
+            Set<String> waitingOn,
             Optional<Set<String>> eligibleNodes,
             DataLocation dataLocation) {
 
@@ -275,6 +277,7 @@ public record TaskMap(
                     spec.toPersistentForm(hasLocalData(spec, location, mayStartHere), hasFinished(tasks)),
                     runningOrJustLostNodes(runningOn, previous, world.now().wall()),
                     startingNodes(tasks),
+                    waitingNodes(tasks),
                     eligibleNodes,
                     location));
         }
@@ -365,6 +368,13 @@ public record TaskMap(
         return tasks.stream()
                 .filter(task -> task.desiredState() == TaskState.RUNNING && STARTING_STATES.contains(task.state()))
                 .flatMap(task -> task.nodeId().stream())
+                .collect(Collectors.toSet());
+    }
+
+    private static Set<String> waitingNodes(List<SwarmTask> tasks) {
+        return tasks.stream()
+                .filter(task -> task.state() == TaskState.WAITING)
+                .map(task -> task.nodeId().orElse(""))
                 .collect(Collectors.toSet());
     }
 

@@ -76,6 +76,8 @@ final class DataFixture {
     boolean onePerNode;
     /** Whether the restart policy is "none", so that Swarm does not replace an ended task. */
     boolean oneShot;
+    /** Whether the restart delay is that of a periodic job. */
+    boolean periodic;
     /** Whether a rolling update is unfinished. */
     boolean updating;
 
@@ -171,7 +173,8 @@ final class DataFixture {
                 /* architectures= */ List.of(),
                 Placements.Resources.ZERO,
                 onePerNode,
-                sharedStorage);
+                sharedStorage,
+                periodic);
         return new SwarmService(
                 serviceId,
                 /* name= */ "db",

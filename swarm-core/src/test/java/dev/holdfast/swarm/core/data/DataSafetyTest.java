@@ -22,6 +22,7 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -404,6 +405,30 @@ class DataSafetyTest {
 
         swarm.loseLeaderButReach("m2");
         assertForceAllowedWithoutPins();
+    }
+
+    /** Swarm replaces a waiting task that does not meet a new constraint, and starts the replacement at once. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # periodic job, the next task waits on, expected pins
+            true,           m3,                     db on host3
+            true,           m2,                     ''
+            false,          m2,                     db on host3
+            """)
+    void pinsWaitingJobOnlyIfThatDoesNotStartIt(boolean periodic, String waitingOn, String expectedPins) {
+        swarm.periodic = periodic;
+        swarm.poll()
+                .removeTasks()
+                .addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE)
+                .addTask(waitingOn, TaskState.READY, TaskState.WAITING)
+                .poll();
+        World world = swarm.builder.world();
+        Plan.Act drain = new Plan.Act(new Operation.Drain(List.of("m3"), Set.of()), Reason.RECOVERING);
+
+        assertThat(DataSafety.checkAction(drain, world).isEmpty()).isEqualTo(expectedPins.isEmpty());
+        assertThat(DataSafety.checkLeave(world, "m3").isEmpty()).isEqualTo(expectedPins.isEmpty());
+        swarm.loseLeader();
+        assertForceAllowedWithPins(expectedPins);
     }
 
     private void assertForceAllowedWithPins(String expectedPins) {

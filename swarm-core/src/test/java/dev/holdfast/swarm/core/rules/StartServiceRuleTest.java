@@ -109,6 +109,70 @@ class StartServiceRuleTest {
         assertThat(describeMissingTasks()).isEmpty();
     }
 
+    /** The restart of Docker ends the job's waiting task, and Swarm replaces it with another that waits. */
+    @ParameterizedTest
+    @CsvSource({
+        // the end of the last run, the end of the waiting task
+        "COMPLETE, SHUTDOWN",
+        "COMPLETE, FAILED",
+        "COMPLETE, REJECTED",
+        "FAILED,   SHUTDOWN"
+    })
+    void doesNotStartJobThatWaitsForItsNextRun(TaskState lastRun, TaskState waitingTask) {
+        host.force();
+        host.otherServices = List.of(new ServiceBuilder("backup").build());
+        addEndedTask(new TaskBuilder("last-run", "backup"), lastRun, -3600);
+        addEndedTask(new TaskBuilder("never-ran", "backup"), waitingTask, 10);
+        addWaitingTask(new TaskBuilder("next-run", "backup"), 11);
+
+        restartAgentAndRun();
+
+        assertThat(host.count(Action.START_SERVICE)).isZero();
+        assertThat(describeMissingTasks()).doesNotContain("healing stopped it");
+    }
+
+    @Test
+    void doesNotStartInterruptedJobThatHasRunSince() {
+        host.force();
+        letOriginalTaskExitWithZero();
+        addEndedTask(RecoveryFixture.webTask("later-run"), TaskState.COMPLETE, 60);
+        addEndedTask(RecoveryFixture.webTask("never-ran"), TaskState.SHUTDOWN, 70);
+        addWaitingTask(RecoveryFixture.webTask("next-run"), 71);
+
+        restartAgentAndRun();
+
+        assertThat(host.count(Action.START_SERVICE)).isZero();
+    }
+
+    /** A start replaces all tasks, so it would also run the replica that waits. */
+    @Test
+    void doesNotStartJobWhoseOtherReplicaWaitsForItsNextRun() {
+        host.force();
+        host.web = RecoveryFixture.webService().replicas(2).build();
+        letOriginalTaskExitWithZero();
+        addEndedTask(RecoveryFixture.webTask("last-run").slot(2), TaskState.COMPLETE, -3600);
+        addEndedTask(RecoveryFixture.webTask("never-ran").slot(2), TaskState.SHUTDOWN, 10);
+        addWaitingTask(RecoveryFixture.webTask("next-run").slot(2), 11);
+
+        restartAgentAndRun();
+
+        assertThat(host.count(Action.START_SERVICE)).isZero();
+    }
+
+    private void addEndedTask(TaskBuilder task, TaskState state, int secondsFromNow) {
+        host.tasks.add(task.desired(TaskState.SHUTDOWN)
+                .state(state)
+                .updatedAt(host.now().plusSeconds(secondsFromNow))
+                .build());
+    }
+
+    private void addWaitingTask(TaskBuilder task, int secondsFromNow) {
+        host.tasks.add(task.desired(TaskState.READY)
+                .state(TaskState.WAITING)
+                .updatedAt(host.now().plusSeconds(secondsFromNow))
+                .build());
+    }
+
     @Test
     void doesNotStartServiceWithRestartPolicyNone() {
         host.force();
