@@ -20,8 +20,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Reads the overlay networks, with this node's load balancers and gossip peers, from {@code docker network inspect}. It uses plain
- * JSON, because docker-java's {@code Network} has neither.
+ * Reads the overlay networks, with this node's load balancers and gossip peers, from {@code docker network
+ * inspect}. It uses plain JSON, because docker-java's {@code Network} has neither.
  */
 final class OverlayNetworks {
 

@@ -14,9 +14,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.random.RandomGenerator;
 
 /** Probes published TCP ports in parallel, as a client on this host would meet them. */
-record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads) {
+record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads, RandomGenerator random) {
 
     /** The routing mesh balances connections across tasks, some of which may just have died. */
     private static final int MAX_ATTEMPTS = 3;
@@ -30,7 +31,7 @@ record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads
     List<PortProbeResult> probeCompared(Query.ProbePublishedPorts query) {
         Map<Endpoint, PortOutcome> outcomes = probeAll(endpoints(query.hosts()), COMPARISON_TIMEOUT);
         endpoints(query.own()).stream()
-                .filter(port -> host.endsAtPlaceholder(port, query.meshPorts().contains(port.port())))
+                .filter(port -> endsAtPlaceholder(port, query.meshPorts().contains(port.port())))
                 .forEach(port -> outcomes.put(port, PortOutcome.PLACEHOLDER));
         Map<String, Map<Integer, PortOutcome>> byHost = new TreeMap<>();
         outcomes.forEach((port, outcome) ->
@@ -49,6 +50,15 @@ record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads
                         && host.endsAtPlaceholder(check.endpoint(), check.port().ingress()))
                 .forEach(check -> outcomes.put(check.endpoint(), PortOutcome.PLACEHOLDER));
         return outcomes;
+    }
+
+    /**
+     * The mesh takes turns between the tasks. At a fixed rate, this connection could get a dead task's turn every time,
+     * and hide it from the peers' probes. So it is sometimes made twice.
+     */
+    private boolean endsAtPlaceholder(Endpoint port, boolean inMesh) {
+        return host.endsAtPlaceholder(port, inMesh)
+                || (inMesh && random.nextBoolean() && host.endsAtPlaceholder(port, true));
     }
 
     private static List<Endpoint> endpoints(List<Query.ProbePublishedPorts.Target> targets) {

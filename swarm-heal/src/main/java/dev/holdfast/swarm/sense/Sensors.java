@@ -54,7 +54,8 @@ public final class Sensors {
         this.environment = environment;
         this.journal = journal;
         this.specArchive = new SpecArchive(environment);
-        this.ports = new PublishedPortSensor(environment.managerProbe(), environment.host(), environment.threads());
+        this.ports = new PublishedPortSensor(
+                environment.managerProbe(), environment.host(), environment.threads(), environment.random());
     }
 
     /** Runs the query, and returns its result with the start and end times. */

@@ -12,6 +12,7 @@ import dev.holdfast.swarm.loop.ReconcilerFixture;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,7 +26,7 @@ class PublishedPortSensorTest {
     private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder());
 
     private PublishedPortSensor sensor(ManagerProbe network) {
-        return new PublishedPortSensor(network, fixture.fake(HostGateway.class), fixture);
+        return new PublishedPortSensor(network, fixture.fake(HostGateway.class), fixture, new Random(1));
     }
 
     @ParameterizedTest

@@ -20,6 +20,7 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
@@ -132,6 +133,9 @@ public final class LinuxHostGateway implements HostGateway {
             }
             try (Socket socket = HalfOpenSocket.connect(server, LOCAL_TIMEOUT)) {
                 return TcpConnections.hasServerEnd(server, (InetSocketAddress) socket.getLocalSocketAddress());
+            } catch (SocketTimeoutException e) {
+                // Once its backlog is full, the placeholder no longer answers.
+                return TcpConnections.hasBacklog(server);
             }
         } catch (IOException | SystemCallException e) {
             LOG.debug("Swarm: {}", e.getMessage());

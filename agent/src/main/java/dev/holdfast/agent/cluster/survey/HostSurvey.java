@@ -113,7 +113,8 @@ public record HostSurvey(
 
     /**
      * Returns findings for overlay networks that overlap with this host's, and for services that Swarm could
-     * reschedule onto a node that lacks their local data. The list is empty unless this host is a manager of a Swarm that has a leader.
+     * reschedule onto a node that lacks their local data. The list is empty unless this
+     * host is a manager of a Swarm that has a leader.
      */
     public static List<Finding> inspectSwarm(URI docker) {
         if (!mayBeInstalled(docker)) {

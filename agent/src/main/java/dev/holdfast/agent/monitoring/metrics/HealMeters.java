@@ -76,7 +76,7 @@ final class HealMeters extends SnapshotMeters<HealerStatus> {
         gauge(
                 registry,
                 "holdfast.swarm.service.faults",
-                "What clients of this host do not reach: names, tasks, published ports",
+                "Failed checks of published ports and overlay networks, on all nodes",
                 heal -> serviceHealth(heal).map(services -> row(services.countReachabilityFaults())));
         counter(
                 registry,

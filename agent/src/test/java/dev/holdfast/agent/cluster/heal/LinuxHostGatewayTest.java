@@ -1,18 +1,17 @@
 package dev.holdfast.agent.cluster.heal;
 
-import java.util.List;
-import java.net.URI;
-import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.ApiReply;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Runs against the real kernel. A listening socket that the test does not read plays Docker's placeholder. */
@@ -53,5 +52,17 @@ class LinuxHostGatewayTest {
         assertThat(reply)
                 .isEqualTo(new ApiReply.Failed<>(
                         ConnectionFault.NO_ANSWER, "[/bin/sh, -c, uname >&2; exit 3]: exit status 3"));
+    }
+
+    @Test
+    void takesSocketWithFullBacklogForPlaceholder() throws IOException {
+        // Linux queues one connection more than the backlog.
+        try (ServerSocket placeholder = new ServerSocket(0, /* backlog= */ 1);
+                Socket _ = new Socket("127.0.0.1", placeholder.getLocalPort());
+                Socket _ = new Socket("127.0.0.1", placeholder.getLocalPort())) {
+            assertThat(host.endsAtPlaceholder(
+                            new Endpoint("127.0.0.1", placeholder.getLocalPort()), /* inMesh= */ true))
+                    .isTrue();
+        }
     }
 }

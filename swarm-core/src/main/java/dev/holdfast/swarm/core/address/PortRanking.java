@@ -306,6 +306,7 @@ final class PortRanking {
     private Grade gradeOfOpen(Endpoint port) {
         return world.measurements()
                 .failuresOf(port)
+                .filter(failures -> failures.unaffected().isEmpty())
                 .map(failures -> failures.isLossy() ? Grade.LOSSY : Grade.FAILED_LATELY)
                 .orElse(Grade.CLEAN);
     }

@@ -103,7 +103,7 @@ public enum FindingCode implements LabelledEnum {
     SERVICE_UNREACHED(Severity.ERROR),
     /** A service lacks tasks. */
     SERVICES_DEGRADED(Severity.ERROR),
-    /** A new leader still lacks heartbeats from some nodes, so it does not know whether their tasks run. */
+    /** Tasks are starting, or the result of a check is still missing. No all-clear is sent meanwhile. */
     SERVICES_UNKNOWN(Severity.NOTE),
     /** Any reboot, crash or update can start some services without their data. */
     DATA_NOT_PINNED(Severity.WARNING),

@@ -72,7 +72,7 @@ public final class ServiceFindings {
                 new Finding(
                         code,
                         name,
-                        "Services on " + name + " don't reach those on other hosts",
+                        "Overlay packets to or from " + name + " are lost",
                         detail,
                         "sudo holdfast doctor   # on " + name + ": it prints the command that lets the packets pass");
             case SERVICE_UNREACHED -> unreached(name, faults, detail, world);

@@ -29,13 +29,17 @@ import java.util.Optional;
  * {@link Measurements}.
  *
  * @param service the name of the service
- * @param endpoint where the port is probed: in the network of the virtual address if the node has an agent
+ * @param endpoint where the port is probed: in the virtual address's network if the hosts are compared by it, and
+ *     otherwise in the Swarm's, because a firewall may rightly close it to the clients
  * @param newestStart when the newest of the tasks behind the port began to run
  */
 public record PortCheck(String service, PublishedPort port, SwarmNode node, Endpoint endpoint, Instant newestStart) {
 
     /** How long the program in a new task may take to listen. */
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
+
+    /** Tasks that keep starting excuse the failures of a port in the mesh only for this long. */
+    private static final Duration MAX_START_FAILURES = Duration.ofMinutes(5);
 
     /** Failures that begin this soon after a task's start belong to that start. The clocks may differ a little. */
     private static final Duration START_MARGIN = Duration.ofSeconds(15);
@@ -46,21 +50,23 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
         Map<String, AddressReport> reports = Measurements.reports(world);
         List<PortCheck> checks = new ArrayList<>();
         for (SwarmNode node : snapshot.nodes()) {
-            Optional<String> address = Measurements.agentOn(node.id(), world)
-                    .map(reports::get)
-                    .flatMap(report -> report.hostAddresses().findFirst())
-                    .or(node::hostAddress);
-            if (!node.isReady() || address.isEmpty()) {
+            if (!node.isReady() || node.hostAddress().isEmpty()) {
                 continue;
             }
+            Optional<String> clientAddress = Measurements.agentOn(node.id(), world)
+                    .map(reports::get)
+                    .flatMap(report -> report.hostAddresses().findFirst());
             for (SwarmService service : workload.services()) {
                 for (PublishedPort port : service.ports()) {
+                    String address = clientAddress
+                            .filter(_ -> world.addressTracking().comparedPorts().contains(port.port()))
+                            .orElse(node.hostAddress().get());
                     tasksOf.apply(service).stream()
                             .filter(task -> port.ingress() || task.isOn(node.id()))
                             .map(SwarmTask::timestamp)
                             .max(Comparator.naturalOrder())
                             .ifPresent(start -> checks.add(new PortCheck(
-                                    service.name(), port, node, new Endpoint(address.get(), port.port()), start)));
+                                    service.name(), port, node, new Endpoint(address, port.port()), start)));
                 }
             }
         }
@@ -92,7 +98,7 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
 
     private CheckResult judge(World world) {
         PortOutcome outcome = world.measurements().ports().get(endpoint);
-        PortFailures failures = world.measurements().failures().get(endpoint);
+        PortFailures failures = world.measurements().failuresOf(endpoint).orElse(null);
         if (outcome == null) {
             return CheckResult.notKnownYet(Kind.PORT, "some ports have not been tried yet");
         }
@@ -108,8 +114,9 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
         Duration grace = beganWithStart && !vanishes ? START_TIMEOUT : PortFailures.DOWN_AFTER;
         Timestamp nodesChanged =
                 world.transientState().stableSince().readyNodes().unchangedSince();
-        boolean settled = newestStart.until(world.now().wall()).abs().compareTo(grace) >= 0
-                && nodesChanged.hasReachedAge(PortFailures.DOWN_AFTER, world.now());
+        boolean started = newestStart.until(world.now().wall()).abs().compareTo(grace) >= 0
+                || (port.ingress() && failures.first().hasReachedAge(MAX_START_FAILURES, world.now()));
+        boolean settled = started && nodesChanged.hasReachedAge(PortFailures.DOWN_AFTER, world.now());
         if (!settled || !(failures.isDown() || failures.isLossy())) {
             return result(Kind.PORT, State.NOT_KNOWN_YET, "does not answer steadily yet");
         }

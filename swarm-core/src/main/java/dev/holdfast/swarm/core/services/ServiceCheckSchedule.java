@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.core.services;
 
 import dev.holdfast.swarm.core.cluster.CheckResult;
-import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -11,10 +10,8 @@ import dev.holdfast.swarm.core.world.StableSince;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Schedules the checks of published ports and overlay networks that {@link ServiceHealth} evaluates. They run often
@@ -36,10 +33,10 @@ public final class ServiceCheckSchedule {
     /** Interval for this node's gossip port while it is open. */
     private static final Duration GOSSIP_PORT_INTERVAL = Duration.ofSeconds(15);
 
-    /** Interval for a port that fails, and for a result that predates a change of the services. */
+    /** Interval for a port that has begun to fail, and for a result that predates a change of the services. */
     private static final Duration FAST_INTERVAL = Duration.ofSeconds(5);
 
-    /** Interval for the published ports while all of them answer. A failure is then confirmed within a minute. */
+    /** Interval for the published ports. A failure is confirmed within a minute. */
     private static final Duration PORT_INTERVAL = Duration.ofSeconds(30);
 
     /** Interval while all checks pass. A short partition can go unnoticed and still break DNS and overlay networks. */
@@ -80,11 +77,10 @@ public final class ServiceCheckSchedule {
                         stable.readyNodes().unchangedSince(),
                         stable.runningServices().unchangedSince())
                 .isYoungerThan(SETTLE_TIME, world.now());
-        Set<Endpoint> probed =
-                world.result(new Query.ProbeServicePorts()).orElse(Map.of()).keySet();
-        boolean failing =
-                !Collections.disjoint(probed, world.measurements().failures().keySet());
-        return changed || failing ? FAST_INTERVAL : PORT_INTERVAL;
+        boolean undecided = world.result(new Query.ProbeServicePorts()).orElse(Map.of()).keySet().stream()
+                .flatMap(port -> world.measurements().failuresOf(port).stream())
+                .anyMatch(failures -> !failures.isDown());
+        return changed || undecided ? FAST_INTERVAL : PORT_INTERVAL;
     }
 
     private static Duration recheckInterval(Duration nodesStableFor) {

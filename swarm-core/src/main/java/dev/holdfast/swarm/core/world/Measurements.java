@@ -11,9 +11,11 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -122,16 +124,25 @@ public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortF
         Timestamp now = world.now();
         Map<Endpoint, PortOutcome> latest =
                 new HashMap<>(world.result(new Query.ProbeServicePorts()).orElse(Map.of()));
-        latest.putAll(merge(reports(world).values().stream().flatMap(report -> report.portProbes().stream())));
+        Map<String, Map<Endpoint, PortOutcome>> byProber = new HashMap<>();
+        Map<String, AddressReport> reports = reports(world);
+        reports.forEach((agent, report) -> byProber.put(agent, merge(report.portProbes().stream())));
+        latest.putAll(merge(reports.values().stream().flatMap(report -> report.portProbes().stream())));
 
         Map<Endpoint, PortFailures> runs = new HashMap<>(failures);
         runs.entrySet().removeIf(run -> run.getValue().isOver(Optional.ofNullable(latest.get(run.getKey())), now));
         latest.forEach((port, outcome) -> {
             PortFailures run = runs.get(port);
-            if (run != null) {
-                runs.put(port, run.with(outcome, now.since(at), now));
-            } else if (outcome != PortOutcome.OPEN) {
-                runs.put(port, PortFailures.begin(outcome, now));
+            if (run != null || outcome != PortOutcome.OPEN) {
+                Set<String> succeeded = byProber.entrySet().stream()
+                        .filter(prober -> prober.getValue().get(port) == PortOutcome.OPEN)
+                        .map(Map.Entry::getKey)
+                        .collect(Collectors.toSet());
+                runs.put(
+                        port,
+                        run == null
+                                ? PortFailures.begin(outcome, succeeded, now)
+                                : run.with(outcome, succeeded, now.since(at), now));
             }
         });
         return new Measurements(latest, runs, now);

@@ -4,6 +4,8 @@ import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * A run of failed probes of one published port on one host. It ends when the port has not failed for a while, or when
@@ -14,9 +16,15 @@ import java.util.Optional;
  * @param last when the port last failed
  * @param failing the time for which the port has failed during this run
  * @param closedSince since when no connection has succeeded; empty if the latest probe got an answer
+ * @param unaffected the agents whose probes have all succeeded during this run
  */
 public record PortFailures(
-        PortOutcome outcome, Timestamp first, Timestamp last, Duration failing, Optional<Timestamp> closedSince) {
+        PortOutcome outcome,
+        Timestamp first,
+        Timestamp last,
+        Duration failing,
+        Optional<Timestamp> closedSince,
+        Set<String> unaffected) {
 
     /** A port is down after this long without an answer. Swarm notices a lost task or node in less time. */
     public static final Duration DOWN_AFTER = Duration.ofSeconds(20);
@@ -26,19 +34,20 @@ public record PortFailures(
     /** Failures matter if they take one part of the time in this many. Wi-Fi loses a packet now and then. */
     private static final int TOLERATED_ONE_IN = 5;
 
-    static PortFailures begin(PortOutcome outcome, Timestamp now) {
+    static PortFailures begin(PortOutcome outcome, Set<String> succeeded, Timestamp now) {
         return new PortFailures(
-                outcome, now, now, Duration.ZERO, Optional.of(now).filter(_ -> !outcome.answers()));
+                outcome, now, now, Duration.ZERO, Optional.of(now).filter(_ -> !outcome.answers()), succeeded);
     }
 
     /** Adds the latest outcome. The previous one has held for the time {@code elapsed}. */
-    PortFailures with(PortOutcome latest, Duration elapsed, Timestamp now) {
+    PortFailures with(PortOutcome latest, Set<String> succeeded, Duration elapsed, Timestamp now) {
         return new PortFailures(
                 latest,
                 first,
                 latest == PortOutcome.OPEN ? last : now,
                 outcome == PortOutcome.OPEN ? failing : failing.plus(elapsed),
-                Optional.of(closedSince.orElse(now)).filter(_ -> !latest.answers()));
+                Optional.of(closedSince.orElse(now)).filter(_ -> !latest.answers()),
+                unaffected.stream().filter(succeeded::contains).collect(Collectors.toSet()));
     }
 
     boolean isOver(Optional<PortOutcome> latest, Timestamp now) {
@@ -52,9 +61,9 @@ public record PortFailures(
                 .isPresent();
     }
 
-    /** Returns whether the port has failed for a good part of the run so far. */
+    /** Returns whether the port has failed for a good part of the run so far, and not only for one bad prober. */
     public boolean isFrequent(Timestamp now) {
-        return failing.multipliedBy(TOLERATED_ONE_IN).compareTo(now.since(first)) >= 0;
+        return unaffected.isEmpty() && failing.multipliedBy(TOLERATED_ONE_IN).compareTo(now.since(first)) >= 0;
     }
 
     /** Returns whether the port has failed a good part of its connections for a minute. */

@@ -125,6 +125,7 @@ class AddressPolicyTest {
         PortOutcome whenClosed = PortOutcome.REFUSED;
         OverlayOutcome overlay = OverlayOutcome.ARRIVES;
         boolean rulesGone;
+        boolean lossyLink;
         boolean probesFail;
 
         /** The host's address in the network of the virtual address. The Swarm itself runs over a VPN. */
@@ -174,7 +175,9 @@ class AddressPolicyTest {
                     .forEach(node -> host.ports()
                             .forEach(port -> outcomes.put(
                                     port,
-                                    !probesFail && node.openPorts.contains(port) ? node.whenOpen : node.whenClosed)));
+                                    !probesFail && node.openPorts.contains(port)
+                                            ? (lossyLink ? PortOutcome.LOSSY : node.whenOpen)
+                                            : node.whenClosed)));
             return new AddressReport.PortProbeResult(host.address(), outcomes);
         }
 
@@ -1014,6 +1017,30 @@ class AddressPolicyTest {
         }
 
         @Test
+        void blamesOnlyTheHostWhoseLinkLosesPackets() {
+            a.lossyLink = true;
+            a.whenOpen = PortOutcome.LOSSY;
+
+            assertThat(runSeconds(70)).containsExactly(OUTDONE, FIT, FIT);
+            assertThat(findings())
+                    .containsExactly(
+                            "error: Connections to web fail on host1. Seen: port 80 of web on host1 fails many connections."
+                                    + " | sudo docker ps --all --filter name=web");
+        }
+
+        @Test
+        void namesPortWhoseTasksKeepStarting() {
+            nodes.forEach(node -> node.openPorts = NO_PORTS);
+
+            for (int minute = 0; minute < 5; minute++) {
+                startTask();
+                runSeconds(61);
+            }
+
+            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHED);
+        }
+
+        @Test
         void movesNothingIfAllHostsFailManyConnections() {
             a.whenOpen = PortOutcome.LOSSY;
             runSeconds(10);
@@ -1031,7 +1058,7 @@ class AddressPolicyTest {
 
             assertThat(runSeconds(OVERLAY_SECONDS)).containsExactly(OUTDONE, FIT, FIT);
             assertThat(findings())
-                    .containsExactly("error: Services on host1 don't reach those on other hosts."
+                    .containsExactly("error: Overlay packets to or from host1 are lost."
                             + " Seen: overlay packets between a and b are lost; overlay packets between a and c are lost."
                             + " | sudo holdfast doctor   # on host1: it prints the command that lets the packets pass");
 
