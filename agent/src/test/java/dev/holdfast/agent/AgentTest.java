@@ -178,7 +178,8 @@ class AgentTest {
         JsonNode status = fetchStatus();
         assertThat(status.at("/groups/0/state").asText()).isEqualTo("MASTER");
         assertThat(status.at("/groups/0/members/0").asText()).isEqualTo("VI_1");
-        await().until(() -> fetchStatus().at("/groups/0/hooks/succeeded").asLong() == 2);
+        String hookRuns = "holdfast_notify_group_runs_total{group=\"VI_1\",result=\"success\"} 2.0";
+        await().ignoreExceptions().until(() -> httpGet("/metrics").body().contains(hookRuns));
         assertThat(status.at("/startsAt").isNull()).isTrue();
         assertThat(HostStatusText.format(Reports.read(status, HostReport.class), Clock.systemUTC()))
                 .containsPattern("""

@@ -35,6 +35,16 @@ class ArchitectureTest {
     }
 
     @Test
+    void findingsDoNotDependOnTheTrackerNorTheTrackerOnItsViews() {
+        List<String> stages = List.of("status", "problems", "history", "alerts", "views");
+        for (int earlier = 0; earlier < stages.size(); earlier++) {
+            for (String later : stages.subList(earlier + 1, stages.size())) {
+                assertNoDependency("..monitoring." + stages.get(earlier) + "..", "..monitoring." + later + "..");
+            }
+        }
+    }
+
+    @Test
     void layersDoNotDependOnWiring() {
         assertNoDependency("dev.holdfast.agent.*..", "dev.holdfast.agent");
     }
@@ -109,8 +119,6 @@ class ArchitectureTest {
 
                 // The last two choose that policy in place of an unknown one.
                 .doNotBelongToAnyOf(Gate.class, HealMode.class, EffectiveSettings.class, EnumDefaults.class)
-                .and()
-                .doNotHaveSimpleName("NextStepText")
                 .should()
                 .accessField(HealMode.class, "OBSERVE")
                 .check(MAIN_CLASSES);

@@ -52,7 +52,7 @@ class DataTest {
             assertThat(spec(survivor, "tied")).doesNotContain("holdfast");
 
             String command = "service update --constraint-rm node.hostname==m2 --label-add holdfast.abandon=m2 cache";
-            awaitStatus(agent, "docker " + command);
+            awaitStatus(agent, "cache waits for m2");
             survivor.docker((command + " -d --no-resolve-image").split(" ", -1));
             Await.until("cache to start", SwarmTrial.RAFT, () -> runs(survivor, "cache"));
 

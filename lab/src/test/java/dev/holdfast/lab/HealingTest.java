@@ -117,7 +117,7 @@ class HealingTest {
         Await.until(
                 "the scenario on a",
                 LIMIT,
-                () -> Stream.of("a is lost", "b forces a new cluster", "a is back", "All managers are back (a, b)")
+                () -> Stream.of("host-lost", "b forces a new cluster", "a is back")
                         .allMatch(agentA.tryCommand("history").out()::contains));
     }
 

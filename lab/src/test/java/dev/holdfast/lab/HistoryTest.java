@@ -54,28 +54,28 @@ class HistoryTest {
         // The MASTER dies, and learns later what it has missed.
         a.host().link().cut();
         a.process().kill();
-        awaitLines(c, "host-lost host/a", 1);
+        awaitLines(c, "host-lost host-unreachable/a", 1);
         awaitLines(c, MOVED, 2);
         a.host().link().restore();
         a.restart();
-        awaitLines(a, "host-back host/a", 1);
+        awaitLines(a, "host-back host-unreachable/a", 1);
         awaitSameStory(all);
         assertThat(a.command("history"))
                 .containsSubsequence(
-                        "a is lost",
+                        "a is down",
                         "b takes " + AgentCluster.VIP + " from a",
-                        "Clients of " + AgentCluster.VIP + " waited up to",
+                        "The address moved in",
                         "ended without a stop",
-                        "a is back. That took");
+                        "a is back after");
 
         // A host that is cut off takes the address, but no client sees that.
         c.host().link().cut();
-        awaitLines(b, "host-lost host/c", 1);
-        awaitLines(c, "host-lost alone/c", 1);
+        awaitLines(b, "host-lost host-unreachable/c", 1);
         c.host().link().restore();
-        awaitLines(b, "host-back alone/c", 1);
-        awaitLines(c, "host-back host/c", 1);
-        assertThat(b.command("history")).contains("c is cut off").doesNotContain("c takes");
+        awaitLines(c, "host-back host-unreachable/c", 1);
+        assertThat(b.command("history"))
+                .contains("c takes " + AgentCluster.VIP + " while it is cut off")
+                .doesNotContain("b is down");
         awaitSameStory(all);
 
         List<String> before = lines(a);

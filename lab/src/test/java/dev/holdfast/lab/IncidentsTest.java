@@ -46,14 +46,14 @@ class IncidentsTest {
 
         assertThat(messages).extracting(Message::title).containsExactly("m1 is down", ALL_WELL);
         assertThat(messages.getFirst().text())
-                .contains("Clients reach " + AgentCluster.VIP + " on m2", "Switch on m1")
+                .contains(AgentCluster.VIP + " is on m2", "Switch on m1")
                 .doesNotContain("quorum");
         assertThat(messages.getLast().text())
-                .contains("m1 was cut off")
-                .containsPattern("Clients of " + AgentCluster.VIP + " waited up to \\d s");
+                .contains("m1 is back after")
+                .containsPattern("The address moved in \\d s");
         // The return of a manager may cause a real election, so only the time of the cut counts.
         String duringTheCut = history().split("host-back", -1)[0];
-        assertThat(duringTheCut).contains("m1 is cut off").doesNotContain("quorum-lost");
+        assertThat(duringTheCut).containsOnlyOnce("host-lost").doesNotContain("quorum-lost");
     }
 
     @Test
@@ -95,14 +95,7 @@ class IncidentsTest {
         lost.forEach(engine -> engine.host().link().cut());
         agents.subList(0, 2).forEach(agent -> agent.process().kill());
         lost.forEach(Dockerd::kill);
-        Await.until(
-                "the services to be back",
-                LIMIT,
-                () -> agents.getLast()
-                        .cluster()
-                        .path("history")
-                        .findValuesAsText("kind")
-                        .contains("services-back"));
+        Await.until("the message about the repair", LIMIT, () -> messages.size() >= 2);
         System.out.println(agents.getLast().command("status"));
         lost.forEach(engine -> engine.host().link().restore());
         lost.forEach(engine -> engine.relaunch(lab));
@@ -114,10 +107,10 @@ class IncidentsTest {
         assertThat(messages)
                 .extracting(Message::title)
                 .hasSizeLessThanOrEqualTo(4)
-                .startsWith("2 of 3 hosts are down", "m3 is repairing the Swarm")
+                .startsWith("2 of 3 hosts are down", "m3 has repaired the Swarm")
                 .endsWith(ALL_WELL);
-        assertThat(messages.getFirst().text()).contains("Holdfast will repair it", "Switch on m1 and m2");
-        assertThat(messages.getLast().text()).contains("Clients of app waited up to");
+        assertThat(messages.getFirst().text()).contains("repair", "Switch on m1 and m2");
+        assertThat(messages.getLast().text()).contains("m1 is back after", "m2 is back after");
     }
 
     @Test
@@ -131,7 +124,7 @@ class IncidentsTest {
 
         assertThat(messages).hasSize(1);
         assertThat(messages.getFirst().text())
-                .contains("m1, m2 and m3 were cut off", "Clients of all hosts waited up to 1 min");
+                .contains("m1 is back after 1 min", "m2 is back after 1 min", "m3 is back after 1 min");
     }
 
     @Test
@@ -159,8 +152,8 @@ class IncidentsTest {
         awaitAllWell();
 
         assertThat(messages).extracting(Message::urgent).containsExactly(true, false);
-        assertThat(messages.getFirst().text()).contains("Clients of " + Examples.ADDRESS + " get no answer");
-        assertThat(messages.getLast().text()).contains("Clients of " + Examples.ADDRESS + " waited up to");
+        assertThat(messages.getFirst().title()).isEqualTo("No container is ready for " + Examples.ADDRESS);
+        assertThat(messages.getLast().text()).contains(Examples.ADDRESS + "\" ends after");
     }
 
     @Test

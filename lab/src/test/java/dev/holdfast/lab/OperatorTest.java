@@ -61,7 +61,7 @@ class OperatorTest {
                 LIMIT,
                 () -> agentB.command("status", "localhost").contains("would force"));
         assertThat(agentB.command("status", "localhost"))
-                .contains("Role: MASTER", "Policy: observe", "Next: nothing, because the policy");
+                .contains("Role: MASTER", "Policy: observe", "To do: Turn healing on");
         assertThat(agentB.tryCommand("heal", "now").ok())
                 .as("an order without a yes")
                 .isFalse();

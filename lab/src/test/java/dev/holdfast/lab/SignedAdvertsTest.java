@@ -115,7 +115,7 @@ class SignedAdvertsTest {
         awaitHeard(second, 20);
 
         assertThat(second.command("status", "localhost"))
-                .containsPattern("clocks differ: .* is 3(599|600) s ahead of this host's");
+                .containsPattern("Seen: .* is 3(599|600) s ahead of this host's");
         assertThat(second.log()).containsPattern("hmac_stale: the clock of .* is 3(599|600) s ahead of this host's");
 
         first.terminate();
@@ -125,7 +125,7 @@ class SignedAdvertsTest {
         FakeClock.set(b, Duration.ZERO);
         awaitHeard(second, 20);
 
-        assertThat(second.command("status", "localhost")).doesNotContain("clocks differ");
+        assertThat(second.command("status", "localhost")).doesNotContain("clock-skew");
         assertThat(second.metric("holdfast_vrrp_transitions_total", "to", "MASTER"))
                 .isEqualTo(1);
         assertThat(first.metric("holdfast_vrrp_transitions_total", "to", "MASTER"))

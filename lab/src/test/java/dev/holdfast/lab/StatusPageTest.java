@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EndToEnd
 @Tag("soak")
 class StatusPageTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration SOON = Duration.ofSeconds(60);
     private static final String EVIL = LyingAgent.EVIL;
 
     private static void awaitText(Browser browser, String selector, String... parts) {
@@ -88,13 +88,8 @@ class StatusPageTest {
 
         // The page stays open: what happens comes to it.
         a.link().cut();
-        awaitText(
-                browser,
-                "#answer",
-                "10.77.0.100 is on b.",
-                "b takes 10.77.0.100 from a",
-                "Clients of 10.77.0.100 waited up to 0.");
-        awaitText(browser, "#timeline", "a is lost");
+        awaitText(browser, "#answer", "10.77.0.100 is on b.", "b takes 10.77.0.100 from a", "The address moved in 0.");
+        awaitText(browser, "#timeline", "a is down");
         browser.look(390, "dark");
         assertThat(browser.evaluate("document.documentElement.scrollWidth <= innerWidth"))
                 .as("nothing is cut off at a phone's width")

@@ -5,10 +5,7 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.agent.runtime.text.TextFormat;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Advice;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
 import java.util.List;
@@ -39,34 +36,27 @@ record ForgetCommand(Output output) implements Subcommand {
 
     /** Returns the confirmation and the remaining steps, given the status from before the host was forgotten. */
     static String describe(String host, ClusterReport cluster) {
-        boolean hasLeader = cluster.agents().stream()
-                .flatMap(agent -> agent.swarm().stream())
-                .anyMatch(swarm -> swarm.is(SwarmState.HAS_LEADER));
-        String when = hasLeader ? "" : ", once holdfast status shows a leader again";
+        String when = cluster.presence().hasLeader() ? "" : ", once holdfast status shows a leader again";
         String removal = findSwarmNode(host, cluster)
                 .map(node -> "It is still a node of the Swarm. To finish, run this on a manager" + when + ":\n"
                         + String.join("\n", Advice.removeNode(node)).indent(4))
                 .orElse("");
-        List<Finding> waiting = cluster.findings()
-                .filter(finding -> finding.code() == FindingCode.WAITS_FOR_HOST && finding.isError())
-                // With another host down, a service may be waiting for that one.
-                .filter(_ -> cluster.lostHosts().size() <= 1)
-                .toList();
-        return host + " is forgotten. The other hosts learn that from this one.\n" + removal
-                + TextFormat.prefixIfPresent("These services also need your decision:\n", TextFormat.findings(waiting));
+        String services = cluster.has(FindingCode.WAITS_FOR_HOST)
+                ? "Some services wait for a host that has their data. holdfast status shows how to start them without it.\n"
+                : "";
+        return host + " is forgotten. The other hosts learn that from this one.\n" + removal + services;
     }
 
     /** Returns the Swarm's name for the host, if that is safe in a command. */
     private static Optional<String> findSwarmNode(String host, ClusterReport cluster) {
-        List<String> addresses = cluster.agents().stream()
+        List<ClusterReport.Agent> agents = cluster.agents().stream()
                 .filter(agent -> agent.name().equals(host) || agent.addresses().contains(host))
-                .flatMap(agent -> agent.addresses().stream())
                 .toList();
-        return cluster.agents().stream()
-                .flatMap(agent -> agent.swarm().stream())
+        return cluster.presence()
+                .views()
                 .flatMap(swarm -> swarm.membership().knownNodes())
                 .filter(node -> node.hostname().equals(Optional.of(host))
-                        || node.address().filter(addresses::contains).isPresent())
+                        || agents.stream().anyMatch(agent -> agent.hostsNode(node)))
                 .flatMap(node -> node.hostname().stream())
                 .filter(name -> name.matches("\\w[\\w.-]*"))
                 .findFirst();

@@ -284,7 +284,6 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     private void adviseOnSwarm() {
         output.err().print(TextFormat.findings(HostSurvey.inspectSwarm(dockerHost())));
-        output.err().print(TextFormat.findings(HostSurvey.suggestSnapshotInterval(dockerHost())));
     }
 
     private static URI dockerHost() {

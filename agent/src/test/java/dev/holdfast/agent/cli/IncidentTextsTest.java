@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Compares all that a user reads during everyday work and typical incidents with the files {@code golden/incident-*}:
- * the messages, the status and the history. With {@code -Dpage.dump=FOLDER}, each status is also saved as the JSON
+ * the messages, the status, the history and the log. With {@code -Dpage.dump=FOLDER}, each status is also saved as the JSON
  * that the page gets.
  */
 class IncidentTextsTest {
@@ -103,7 +103,7 @@ class IncidentTextsTest {
         step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 120);
         status(cube03);
         step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 60);
-        finish("replicas-lost", "2 of 3 hosts are down", "The Swarm has no leader");
+        finish("replicas-lost", "2 of 3 hosts are down");
     }
 
     @Test
@@ -186,6 +186,7 @@ class IncidentTextsTest {
         status(cube03);
         cluster.run(120);
         finish("heal", "2 of 3 hosts are down", "The Swarm is repaired, but shop_db is not back");
+        assertThat(cluster.messageCount()).isLessThanOrEqualTo(4);
     }
 
     @Test
@@ -215,7 +216,7 @@ class IncidentTextsTest {
                     database.tiedTo().withLabel(SwarmService.ABANDON_LABEL, "cube02");
                 },
                 60);
-        finish("forget-after-heal", "2 of 3 hosts are down", "The Swarm is repaired, but shop_db is not back");
+        finish("forget-after-heal", "cube02 is down", "The Swarm is repaired, but shop_db is not back");
     }
 
     @Test
@@ -303,6 +304,164 @@ class IncidentTextsTest {
         finish("stray-adverts", "Another device's adverts for 10.0.0.70 are refused");
     }
 
+    @Test
+    void busyHostsAreNeverCalledDown() throws IOException {
+        start();
+        step("cube01 and cube02 answer late", () -> List.of(cube01, cube02).forEach(host -> host.setSlow(true)), 60);
+        status(cube03);
+        step(
+                "their agents fall silent, while Docker keeps its leader",
+                () -> List.of(cube01, cube02).forEach(Host::killAgent),
+                60);
+        status(cube03);
+        step(
+                "they catch up",
+                () -> List.of(cube01, cube02).forEach(host -> {
+                    host.setSlow(false);
+                    host.startAgent(false);
+                }),
+                60);
+        finish("busy-hosts");
+    }
+
+    @Test
+    void agentThatStaysDeadIsUrgentThoughItsHostRuns() throws IOException {
+        start();
+        step("the agent on cube02 is killed", cube02::killAgent, 180);
+        step("it starts again", () -> cube02.startAgent(false), 30);
+        finish("agent-killed", "cube01 can't reach Holdfast on cube02");
+    }
+
+    @Test
+    void lossOfTheOnlyManagerPromisesNoRepair() throws IOException {
+        List.of("cube01", "cube03").forEach(cluster.swarm()::demote);
+        start();
+        status(cube03);
+        step("cube02, the only manager, loses power", cube02::losePower, 120);
+        status(cube03);
+        step("it boots", cube02::boot, 60);
+        finish("only-manager", "cube02 is down");
+    }
+
+    @Test
+    void causeComesFirstAndAloneHasARemedy() throws IOException {
+        List.of("mail", "wiki")
+                .forEach(name ->
+                        cluster.swarm().deploy(name, "cube02").withData().tiedTo("cube02"));
+        start();
+        step("Docker stops on cube02", () -> cube02.setDocker(false), 300);
+        status(cube03);
+        step("it starts again", () -> cube02.setDocker(true), 60);
+        finish("cause-first", "Docker does not answer on cube02");
+    }
+
+    @Test
+    void serviceThatServesIsNoAlarmWhileHostsReturn() throws IOException {
+        web.moveTo("cube03");
+        start();
+        step(
+                "cube01 loses power, and shop_web one of its two tasks",
+                () -> {
+                    cube01.losePower();
+                    web.setLacksReplica(true);
+                },
+                240);
+        step("cube01 boots, and is slow to start that task", cube01::boot, 240);
+        status(cube03);
+        step("the task runs", () -> web.setLacksReplica(false), 5);
+        finish("serves-meanwhile", "cube01 is down");
+    }
+
+    @Test
+    void waitForLostManagersNamesItsEndAndTheCommand() throws IOException {
+        web.moveTo("cube03");
+        database.tiedTo("cube03").moveTo("cube03");
+        start();
+        step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 120);
+        status(cube03);
+        cluster.run(660);
+        step("cube01 boots", cube01::boot, 300);
+        step("cube02 boots", cube02::boot, 120);
+        finish("heal-waits", "2 of 3 hosts are down");
+        assertThat(cluster.messageCount()).isLessThanOrEqualTo(4);
+    }
+
+    @Test
+    void twoManagersGetOnlyANote() throws IOException {
+        web.moveTo("cube03");
+        cluster.swarm().removeNode("cube01");
+        start(List.of(cube02, cube03));
+        status(cube03);
+        finish("two-managers");
+    }
+
+    @Test
+    void drainedThirdManagerGetsOnlyANote() throws IOException {
+        cluster.swarm().setDrained("cube03", true);
+        start();
+        status(cube03);
+        finish("small-third-manager");
+    }
+
+    @Test
+    void forgetIsOfferedAfterAnHour() throws IOException {
+        start();
+        step("cube01 loses power", cube01::losePower, 3_500);
+        finish("down-for-an-hour", "cube01 is down");
+    }
+
+    @Test
+    void flappingCableCostsAtMostThreeMessages() throws IOException {
+        start();
+        for (int secondsUp : List.of(10, 25, 40, 15, 50, 20)) {
+            step("the cable of cube01 is pulled", () -> cube01.setPlugged(false), 25);
+            step("it is plugged in", () -> cube01.setPlugged(true), secondsUp);
+        }
+        cluster.run(240);
+        finish("flapping-cable", "cube01 is down");
+        assertThat(cluster.messageCount()).isLessThanOrEqualTo(3);
+    }
+
+    @Test
+    void allClearWaitsForAPendingProblem() throws IOException {
+        start();
+        step("cube01 loses power", cube01::losePower, 120);
+        step("it boots", cube01::boot, 30);
+        step("shop_db begins to crash", () -> database.setCrashing(true), 180);
+        step("shop_db is repaired", () -> database.setCrashing(false), 60);
+        finish("all-clear-pending", "cube01 is down", "shop_db does not run");
+    }
+
+    @Test
+    void allClearWaitsForAMissingMeasurement() throws IOException {
+        start();
+        step("cube01 loses power", cube01::losePower, 120);
+        cube03.setLacksMeasurement(true);
+        step("it boots, and cube03 can't check the services yet", cube01::boot, 600);
+        status(cube03);
+        assertThat(cluster.messageCount()).isOne();
+        step("the services are checked", () -> cube03.setLacksMeasurement(false), 5);
+        finish("all-clear-unknown", "cube01 is down");
+    }
+
+    @Test
+    void upgradeOfTheOnlyManagerIsQuiet() throws IOException {
+        List.of("cube01", "cube03").forEach(cluster.swarm()::demote);
+        start();
+        step("the package stops the agent on cube02, the only manager", cube02::stopAgent, 120);
+        step("it starts again", () -> cube02.startAgent(false), 30);
+        finish("only-manager-upgrade");
+    }
+
+    @Test
+    void problemIsNotOverWhileNobodyCanMeasureIt() throws IOException {
+        start();
+        step("shop_web begins to crash", () -> web.setCrashing(true), 90);
+        step("cube01 and cube02 shut down", () -> List.of(cube01, cube02).forEach(Host::shutDown), 180);
+        step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 120);
+        finish("unmeasured", "shop_web does not run", "2 of 3 hosts are down");
+    }
+
     private void start() {
         start(cluster.hosts());
     }
@@ -342,6 +501,7 @@ class IncidentTextsTest {
                         new ControlCommands.HistoryResponse(
                                 cube03.events(), cube03.status().problems()),
                         ZoneOffset.UTC));
+        cluster.write("cube03$ journalctl -u holdfast   # problems and repairs", cluster.log());
         String folder = System.getProperty("page.dump");
         if (folder != null) {
             Files.write(Path.of(folder, name + ".jsonl"), pages);

@@ -59,7 +59,6 @@ class StatusAndHealCommandsTest {
              "policy": "observe",
              "plan": "would-force", "reason": "quorum-lost", "explanation": "new cluster", "attempts": 1,
              "lastForce": {"at": "2020-01-01T00:00:00Z", "result": "failure"},
-             "diagnosis": {"reason": "docker-stuck", "text": "it is stuck", "steps": ["systemctl restart docker"]},
              "refusals": {"witness-silent": 2}, "managers": []}""";
 
     private static final String HOST_STATUS = """
@@ -218,8 +217,7 @@ class StatusAndHealCommandsTest {
                         "Role: MASTER\n",
                         "Policy: observe\n",
                         "Now: would force [quorum-lost]: new cluster\n",
-                        "Next: nothing, because the policy is observe",
-                        "Problem of its Swarm node [docker-stuck]: it is stuck\n",
+                        "To do: Turn healing on with sudo holdfast set policy guarded",
                         "Forces: 1 in a row; the last one ",
                         "Refused since the start: witness-silent 2\n",
                         "Repairs:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n");

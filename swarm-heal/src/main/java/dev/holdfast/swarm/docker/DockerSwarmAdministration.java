@@ -3,7 +3,6 @@ package dev.holdfast.swarm.docker;
 import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Swarm;
@@ -42,7 +41,6 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
      */
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    private static final int DEFAULT_SNAPSHOT_INTERVAL = 10_000;
     private static final String SAVED_INTERVAL_LABEL = "holdfast.snapshot-interval";
 
     private static final Map<Availability, String> CORDON_LABELS =
@@ -218,13 +216,5 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     @Override
     public ApiReply<Set<String>> readSpecs(Consumer<Spec> consumer) {
         return new DockerSpecs(api).read(consumer);
-    }
-
-    /** Returns whether this node is one of several managers, and nobody has changed their snapshot interval. */
-    public static boolean hasDefaultSnapshotInterval(DockerClient client) {
-        return new DockerApi(client, Duration.ofSeconds(3)).get("/info", JsonNode.class)
-                        instanceof ApiReply.Ok<JsonNode>(JsonNode info)
-                && info.at("/Swarm/Managers").asInt() > 1
-                && info.at("/Swarm/Cluster/Spec/Raft/SnapshotInterval").asInt() == DEFAULT_SNAPSHOT_INTERVAL;
     }
 }

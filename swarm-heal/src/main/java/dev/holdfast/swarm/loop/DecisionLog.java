@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.loop;
 
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.PlanLog;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.core.world.World;
@@ -34,7 +34,7 @@ final class DecisionLog {
     private final Map<Rules, Plan> lastPlans = new EnumMap<>(Rules.class);
     private final Map<Reason, Long> refusalCounts = new ConcurrentHashMap<>();
     private @Nullable SwarmSnapshot lastSnapshot;
-    private @Nullable Diagnosis lastDiagnosis;
+
     /** Starts with the saved value, so that a restarted agent does not report the same manual force again. */
     private Optional<ForeignForce> lastForeignForce;
 
@@ -60,21 +60,13 @@ final class DecisionLog {
         }
         round.plans().forEach((rule, plan) -> recordPlan(rule, plan, round.world()));
         serviceLog.record(round);
-        recordNodeChanges(round.world());
+        recordForeignForce(round.world());
         listener.onRoundCompleted(round);
     }
 
-    /** Reports a new fault of the local node, and a force that someone else has run. */
-    private void recordNodeChanges(World world) {
-        Diagnosis diagnosis = Diagnosis.find(world).orElse(null);
-        if (diagnosis != null && (lastDiagnosis == null || !diagnosis.steps().equals(lastDiagnosis.steps()))) {
-            LOG.warn(
-                    "Swarm: {} [{}]; to fix it: {}",
-                    diagnosis.text(),
-                    diagnosis.reason().label(),
-                    String.join("; ", diagnosis.steps()));
-        }
-        lastDiagnosis = diagnosis;
+    /** Reports a force that someone else has run. */
+    private void recordForeignForce(World world) {
+
         Optional<ForeignForce> force = world.persistentState().foreignForce();
         if (force.isPresent() && !force.equals(lastForeignForce)) {
             journal.note("foreign-force", force.get().describe());
@@ -109,14 +101,7 @@ final class DecisionLog {
         // Docker and Swarm are optional, so their absence is normal on a host that was never in a Swarm. Without
         // access to Docker's socket, however, the agent cannot know whether there is a Swarm.
         boolean swarmUnused = !world.persistentState().everInSwarm() && plan.reason() != Reason.SOCKET_NOT_PERMITTED;
-        boolean harmless = plan instanceof Plan.Nothing || swarmUnused;
-        LOG.atLevel(harmless ? org.slf4j.event.Level.INFO : org.slf4j.event.Level.WARN)
-                .log(
-                        "Swarm{}: {}: {} [{}]",
-                        rule == Rules.FORCE ? "" : ", " + rule.label(),
-                        harmless ? "nothing to do" : plan.kind(),
-                        plan.explanation(),
-                        plan.reasonLabel());
+        PlanLog.lineFor(rule, plan).filter(_ -> !swarmUnused).ifPresent(line -> LOG.warn("{}", line));
     }
 
     Map<Reason, Long> refusalCounts() {

@@ -15,6 +15,7 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.PlanLog;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Rule;
@@ -129,8 +130,7 @@ final class Executor {
     }
 
     private ActionHistory.Entry executeAndJournal(Plan.Act act, ActionHistory.Entry entry) {
-        LOG.warn(
-                "Swarm: {}: {} [{}]", (act.kind() + " " + act.subject()).strip(), act.explanation(), act.reasonLabel());
+        LOG.warn("{}", PlanLog.lineFor(act));
         List<Manager> managersBefore = world.get().managers();
         ApiReply<String> reply = tryExecute(act.operation());
         if (act.action() == Action.FORCE) {

@@ -11,9 +11,7 @@ import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -44,9 +42,6 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     private final Scheduler.Job localJob;
     private final Scheduler.Job peersJob;
 
-    /** The last answer of each peer, by address. Only the local job uses this map, so it needs no lock. */
-    private final Map<String, LastAnswer> lastAnswers = new HashMap<>();
-
     /** False while the feed is idle. */
     private boolean polling;
 
@@ -70,9 +65,6 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
 
     /** Never reset, so that version numbers keep increasing across idle periods. */
     private long lastVersionNumber = BEFORE_FIRST_VERSION;
-
-    /** The name and time of an agent's last answer. */
-    private record LastAnswer(String node, Instant at) {}
 
     public StatusPageFeed(StatusSource source, Scheduler scheduler) {
         this.source = source;
@@ -177,9 +169,8 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
             answers = peerReports;
             isComplete = peersPolled;
         }
-        recordLastAnswers(answers);
-        List<Agent> agents = Stream.concat(
-                        Stream.of(Agent.local(localReport)), answers.stream().map(this::withLastAnswer))
+
+        List<Agent> agents = Stream.concat(Stream.of(Agent.local(localReport)), answers.stream())
                 .toList();
         ClusterReport report =
                 isComplete ? ClusterReport.of(agents, Instant.now()) : partialReport(agents, localReport);
@@ -199,26 +190,5 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     private static ClusterReport partialReport(List<Agent> agents, Optional<HostReport> localReport) {
         List<Finding> problems = localReport.map(HostReport::problems).orElse(List.of());
         return new ClusterReport(agents, problems, /* addresses= */ List.of(), /* complete= */ false, Instant.now());
-    }
-
-    /** Remembers the name and time for each responding peer, and forgets the peers that are no longer listed. */
-    private void recordLastAnswers(List<Agent> peers) {
-        List<String> addresses =
-                peers.stream().flatMap(peer -> peer.address().stream()).toList();
-        lastAnswers.keySet().retainAll(addresses);
-        for (Agent peer : peers) {
-            if (peer.isResponding() && peer.address().isPresent()) {
-                lastAnswers.put(peer.address().get(), new LastAnswer(peer.name(), Instant.now()));
-            }
-        }
-    }
-
-    /** Fills in the name and time of the last answer for an agent that has stopped responding. */
-    private Agent withLastAnswer(Agent agent) {
-        if (agent.isResponding() || agent.address().isEmpty()) {
-            return agent;
-        }
-        LastAnswer last = lastAnswers.get(agent.address().get());
-        return last == null ? agent : agent.withLastAnswer(Optional.of(last.node()), last.at());
     }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.cli.doctor;
 
-import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.TrackConfig;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -53,7 +52,7 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
                     "Nobody listens at " + socket + ".",
                     "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast status")));
         } else {
-            results.addCheck(HostSurvey.suggestSnapshotInterval(config.swarm().dockerHost()));
+            results.addCheck(List.of());
         }
     }
 

@@ -90,6 +90,11 @@ public record PeersStatus(
             return address.map(hostAndPort -> hostAndPort.replaceAll("^\\[|]?:\\d+$", ""));
         }
 
+        /** Returns whether its heartbeats, one each second, still arrive. */
+        public boolean isReporting() {
+            return hasReportedWithin(1);
+        }
+
         public boolean hasReportedWithin(long seconds) {
             return heardSecondsAgo.filter(age -> age <= seconds).isPresent();
         }

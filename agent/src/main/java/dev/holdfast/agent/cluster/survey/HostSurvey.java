@@ -14,12 +14,10 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.DataFindings;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.SubnetOverlap;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.docker.DockerClient;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
-import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.swarm.host.HealClock;
@@ -136,20 +134,6 @@ public record HostSurvey(
         }
         findings.addAll(DataFindings.of(snapshot, workload, services.listTaskContainers(), now));
         return findings;
-    }
-
-    /** Suggests frequent Raft snapshots. With a short log to replay, a forced manager becomes leader at once. */
-    public static List<Finding> suggestSnapshotInterval(URI docker) {
-        if (!mayBeInstalled(docker)
-                || !DockerSwarmAdministration.hasDefaultSnapshotInterval(new DockerClient(docker))) {
-            return List.of();
-        }
-        return List.of(new Finding(
-                FindingCode.SNAPSHOT_INTERVAL_LONG,
-                Finding.SWARM,
-                "A heal of this Swarm could be quicker",
-                "This setting can save it an election. It restarts nothing, and Docker writes a little more while services change.",
-                "sudo docker swarm update --snapshot-interval 10"));
     }
 
     /** Like {@link #collect}, without the Swarm's nodes. */

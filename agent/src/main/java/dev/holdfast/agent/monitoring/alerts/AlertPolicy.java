@@ -2,33 +2,35 @@ package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.DeliveryReceipt;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.monitoring.problems.Problem;
+import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
-import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when this host sends a message to one alert receiver. As in Prometheus Alertmanager, a message
  * describes the current state, so nothing is queued: a retry sends the state at the time of the retry.
  *
  * <p>Every host runs this policy so that any host can take over. The hosts learn what was last sent from a
- * replicated {@link DeliveryReceipt}. On each poll of the cluster, {@link #evaluate} takes these steps:
- * <ol>
- * <li>Debounce the findings with {@link OpenProblems}. A problem <em>fires</em> once it has lasted long enough.
- * <li>Compare the firing problems with the last message. A new error or a notice (a one-off announcement) is
- * <em>urgent</em>. Any other change waits until the problems have <em>settled</em>, that is, until none is about
- * to fire or to be resolved.
- * <li>Return a draft if a message is due, no quiet period is running, and this host is the elected sender.
- * </ol>
+ * replicated {@link DeliveryReceipt}. {@link #evaluate} compares the tracker's {@link Problems} with it:
+ * <ul>
+ *   <li>An error with a new cause, and a notice (a one-off announcement), are sent at once.
+ *   <li>New effects, warnings and a repair wait until the problems have settled, so that they share a message.
+ *   <li>The all-clear waits until nothing is pending, and everything has been measured.
+ *   <li>If only some errors are over, a receipt without a message records that, so that a relapse is news again.
+ * </ul>
  *
  * <p>{@link Notifier} delivers the draft, and then calls {@link #onDelivered} or {@link #onFailure}. This class
  * does no I/O and is not thread-safe. Polls are five seconds apart, so the short delays end one second before a
@@ -38,24 +40,31 @@ final class AlertPolicy {
     /** Problems that fire within this time share a message. */
     private static final Duration GROUP_WAIT = Duration.ofSeconds(4);
 
+    /** The least time between a message and a later one that is not urgent. */
+    private static final Duration GROUP_INTERVAL = Duration.ofSeconds(89);
+
+    /** How long the loss of a majority may wait for the healer's decision, so that one message tells both. */
+    private static final Duration DECISION_WAIT = Duration.ofSeconds(64);
+
+    /** How long Docker may need to reconnect once the network is back. */
+    private static final Duration REJOIN_TIME = Duration.ofMinutes(2);
+
     /** How long hosts need to reconnect and exchange their receipts once the network is back. */
     private static final Duration RECONNECT_TIME = Duration.ofSeconds(14);
 
-    /** Grace period after a start, in which other hosts may still be booting and open problems are detected again. */
-    private static final Duration START_GRACE = Duration.ofSeconds(44);
+    /** Grace period after a start, in which open problems are detected again. */
+    private static final Duration START_GRACE = Duration.ofSeconds(59);
 
     private static final Duration RETRY_DELAY = Duration.ofSeconds(29);
 
     /** While delivery fails on all hosts, they take turns of this length. */
     private static final Duration TURN_LENGTH = Duration.ofMinutes(1);
 
-    /** The longest time for which flapping problems can delay a message. */
-    private static final Duration MAX_SETTLE_TIME = Duration.ofMinutes(5);
+    /** The longest time for which unsettled problems can delay a message about other ones. */
+    private static final Duration MAX_SETTLE_TIME = Duration.ofMinutes(3);
 
     private final String receiver;
     private final Timestamp started;
-    private final OpenProblems problems = new OpenProblems();
-    private final Set<String> hostsSeenSinceStart = new HashSet<>();
 
     /** The hosts that did not respond in the latest poll. */
     private List<String> lostHosts = List.of();
@@ -66,99 +75,110 @@ final class AlertPolicy {
     /** No message is sent before this time, which follows a start, a reconnect or a failed delivery. */
     private Timestamp quietUntil;
 
-    /** The problems do not count as settled before this time, because they are still being detected anew. */
-    private Timestamp settledAfter;
+    /** When this host, having been in the minority, last heard a lost host again. */
+    private Optional<Timestamp> reconnectedAt = Optional.empty();
 
-    /** Since when a new error or a notice (a one-off announcement) has been waiting to be sent. */
+    /** Since when a new cause or a notice has been waiting to be sent. */
     private Optional<Timestamp> urgentSince = Optional.empty();
 
-    /** Since when the state has differed in any way from the last message. */
-    private Optional<Timestamp> changedSince = Optional.empty();
+    /** Since when anything new has been waiting to be sent. */
+    private Optional<Timestamp> newsSince = Optional.empty();
 
     /**
-     * The ids of the problems in this host's last message; null once the problems have changed. If two hosts see
-     * different problems and each compared its view with the other's receipt, they would send corrections in turn
-     * forever. Therefore these ids take precedence over the latest receipt.
+     * This host's last receipt, while its problems are unchanged. If two hosts see different problems and each compared
+     * its view with the other's receipt, they would send corrections in turn forever. Therefore this receipt takes
+     * precedence over the latest one.
      */
-    private @Nullable Set<Integer> idsSentByThisHost;
+    private Optional<DeliveryReceipt> ownReceipt = Optional.empty();
+
+    /** The ids of the problems that fired in the latest poll. */
+    private Set<Integer> firingIds = Set.of();
+
+    private boolean idle;
 
     /** A message, and the receipt to record once it is delivered. */
-    record Draft(AlertMessage message, DeliveryReceipt receipt) {}
+    record Draft(Optional<AlertMessage> message, DeliveryReceipt receipt) {}
 
     AlertPolicy(String receiver, Timestamp now) {
         this.receiver = receiver;
         this.started = now;
         this.quietUntil = now.plus(RECONNECT_TIME);
-        this.settledAfter = now.plus(START_GRACE);
     }
 
-    /** Updates the policy with the latest state, and returns the message that this host should send now, if any. */
-    Optional<Draft> evaluate(ClusterView cluster, AlertHistory history, Timestamp now) {
-        trackHosts(cluster, now);
-        problems.update(cluster, history, now);
-        List<Finding> firing = problems.firing();
-        Set<Integer> firingIds = ids(firing);
-        if (!firingIds.equals(idsSentByThisHost) || wasReportedDown(cluster, history)) {
-            idsSentByThisHost = null;
-        }
-        Set<Integer> idsKnownToReceiver =
-                idsSentByThisHost == null ? history.lastReceipt().problems() : idsSentByThisHost;
-        List<Finding> ongoing = firing.stream().filter(problems::isOngoing).toList();
-        List<Finding> ongoingErrors = ongoing.stream().filter(Finding::isError).toList();
-
-        boolean hasNewError = !idsKnownToReceiver.containsAll(ids(ongoingErrors));
-        boolean urgent = hasNewError || !history.notices().isEmpty();
-        // A failover can be over before any problem fires. Clients noticed it, so it still gets a message.
-        boolean briefOutageEnded = history.unreportedOutage() && lostHosts.isEmpty();
-        boolean changed = !firingIds.equals(idsKnownToReceiver) || briefOutageEnded;
+    /** Updates the policy with the latest state, and returns what this host should send and record now, if anything. */
+    Optional<Draft> evaluate(Problems state, AlertHistory history, Timestamp now) {
+        // A message that gets delivered need not report that deliveries fail.
+        Problems problems = state.without(FindingCode.ALERTS_FAILING);
+        Presence presence = problems.report().presence();
+        trackHosts(presence, now);
+        List<Problem> firing =
+                problems.firing().stream().limit(DeliveryReceipt.MAX_IDS).toList();
+        ownReceipt = ownReceipt.filter(_ -> firingIds.equals(ids(firing)) && !wasReportedDown(presence, history));
+        firingIds = ids(firing);
+        DeliveryReceipt last = ownReceipt.orElse(history.lastReceipt());
+        Set<Integer> told = last.problems();
+        List<Problem> fresh = firing.stream()
+                .filter(problem ->
+                        problem.present() && !told.contains(id(problem)) && !mayStemFromIsolation(problem, now))
+                .toList();
+        boolean urgent = fresh.stream().anyMatch(problem -> problem.finding().isError() && !problem.isEffect())
+                || history.notices().stream().anyMatch(notice -> notice.kind() != Event.Kind.FORCED);
+        boolean hasNews = !fresh.isEmpty() || !history.notices().isEmpty();
         urgentSince = urgent ? Optional.of(urgentSince.orElse(now)) : Optional.empty();
-        changedSince = changed ? Optional.of(changedSince.orElse(now)) : Optional.empty();
-
-        if (!isDue(firing, history, now) || isInQuietPeriod(now) || !isSender(cluster, history)) {
+        newsSince = hasNews ? Optional.of(newsSince.orElse(now)) : Optional.empty();
+        Set<Integer> stillOpen =
+                told.stream().filter(ids(problems.all())::contains).collect(Collectors.toSet());
+        boolean hasErrors = problems.hasErrors();
+        boolean hasEnded = !stillOpen.equals(told) || (last.hasErrors() && !hasErrors) || history.hasUntoldOutage();
+        idle = !hasNews && !hasEnded && problems.isStable();
+        if (now.isBefore(quietUntil) || !isSender(presence, history)) {
             return Optional.empty();
         }
 
-        boolean onlyNotices = urgent && idsKnownToReceiver.containsAll(ids(ongoing));
-        DeliveryReceipt receipt =
-                onlyNotices ? noticeReceipt(idsKnownToReceiver, history) : problemReceipt(ongoing, history);
-        List<Finding> listed =
-                ongoing.stream().filter(problems::isInLatestReport).toList();
-        AlertMessage message = new MessageComposer(cluster, history, listed, now.wall()).compose();
-        return Optional.of(new Draft(message, receipt));
+        MessageComposer composer = new MessageComposer(problems.report(), history, firing, now.wall());
+        boolean mayFollowUp = history.clockMillis() - history.lastSentMillis() >= GROUP_INTERVAL.toMillis();
+        boolean mayEnd = hasEnded && started.hasReachedAge(START_GRACE, now);
+        // A new warning waits for an all-clear that is near, which lists it.
+        boolean allClearIsNext = hasEnded && !hasErrors && history.notices().isEmpty();
+        if (mayEnd && mayFollowUp && allClearIsNext && problems.isAllClear()) {
+            return draft(Optional.of(composer.allClear()), firingIds.stream(), history, /* hasErrors= */ false);
+        }
+        Duration wait = awaitsHealer(presence) ? DECISION_WAIT : GROUP_WAIT;
+        boolean settled = problems.isSettled() && mayFollowUp && !allClearIsNext;
+        if (hasLasted(urgentSince, wait, now) || hasLasted(newsSince, settled ? wait : MAX_SETTLE_TIME, now)) {
+            // What was told stays in the receipt, so that its end is told too.
+            Stream<Integer> listed = Stream.concat(firingIds.stream(), told.stream());
+            return draft(Optional.of(composer.news(fresh)), listed, history, hasErrors || last.hasErrors());
+        }
+        boolean partlyOver = mayEnd && hasErrors && !hasNews && !stillOpen.equals(told);
+        return partlyOver ? draft(Optional.empty(), stillOpen.stream(), history, hasErrors) : Optional.empty();
     }
 
-    private static DeliveryReceipt problemReceipt(List<Finding> ongoing, AlertHistory history) {
-        boolean hasErrors = ongoing.stream().anyMatch(Finding::isError);
-        return new DeliveryReceipt(ids(ongoing), noticeIds(history), hasErrors);
-    }
-
-    /**
-     * Returns the receipt for a message with only notices. It repeats the problems of the previous message, so that a
-     * problem that has just ended still gets its resolution later.
-     */
-    private static DeliveryReceipt noticeReceipt(Set<Integer> idsKnownToReceiver, AlertHistory history) {
-        return new DeliveryReceipt(
-                idsKnownToReceiver, noticeIds(history), history.lastReceipt().hasErrors());
-    }
-
-    private static Set<Integer> noticeIds(AlertHistory history) {
-        return history.notices().stream()
-                .map(notice -> DeliveryReceipt.id(notice.key()))
+    private static Optional<Draft> draft(
+            Optional<AlertMessage> message, Stream<Integer> ids, AlertHistory history, boolean hasErrors) {
+        Set<Integer> problems = ids.distinct().limit(DeliveryReceipt.MAX_IDS).collect(Collectors.toSet());
+        Set<Integer> notices = history.notices().stream()
+                .map(Event::key)
+                .map(DeliveryReceipt::id)
                 .collect(Collectors.toSet());
+        return Optional.of(new Draft(message, new DeliveryReceipt(problems, notices, hasErrors)));
     }
 
-    private boolean isDue(List<Finding> firing, AlertHistory history, Timestamp now) {
-        // Errors tend to clear one by one while the cluster recovers. Waiting avoids a message for each of them.
-        boolean errorsMayClear = history.recovering() && firing.stream().anyMatch(Finding::isError);
-        boolean settled = problems.isSettled() && !now.isBefore(settledAfter) && !errorsMayClear;
-        return hasLasted(urgentSince, GROUP_WAIT, now)
-                || hasLasted(changedSince, settled ? GROUP_WAIT : MAX_SETTLE_TIME, now);
+    /** Returns whether the quorum may be lost, and Docker or the healer has yet to say what follows. */
+    private static boolean awaitsHealer(Presence presence) {
+        boolean hasDecided = presence.findHealer()
+                .flatMap(ClusterReport.Agent::swarm)
+                .filter(swarm -> !swarm.isUndecided())
+                .isPresent();
+        return !presence.down().isEmpty() && presence.missesMajority() && !hasDecided;
     }
 
-    private boolean isInQuietPeriod(Timestamp now) {
-        boolean peersMayBeBooting =
-                started.isYoungerThan(START_GRACE, now) && !hostsSeenSinceStart.containsAll(lostHosts);
-        return peersMayBeBooting || now.isBefore(quietUntil);
+    /** Returns whether the problem began while this host may have been the isolated one, and may be about to end. */
+    private boolean mayStemFromIsolation(Problem problem, Timestamp now) {
+        return problem.finding().code() != FindingCode.HOST_UNREACHABLE
+                && reconnectedAt
+                        .filter(time -> problem.since().isBefore(time) && time.isYoungerThan(REJOIN_TIME, now))
+                        .isPresent();
     }
 
     /**
@@ -168,32 +188,29 @@ final class AlertPolicy {
      * <p>The message must also list every host that this host cannot reach. Otherwise two hosts that cannot reach
      * each other would correct each other forever.
      */
-    private boolean wasReportedDown(ClusterView cluster, AlertHistory history) {
-        return Stream.concat(Stream.of(cluster.self()), lostHosts.stream())
-                .allMatch(host ->
-                        history.lastReceipt().problems().contains(OpenProblems.id(FindingCode.HOST_UNREACHABLE, host)));
+    private boolean wasReportedDown(Presence presence, AlertHistory history) {
+        return Stream.concat(Stream.of(presence.self().name()), lostHosts.stream())
+                .allMatch(host -> history.lastReceipt()
+                        .problems()
+                        .contains(DeliveryReceipt.id(Problem.key(FindingCode.HOST_UNREACHABLE, host))));
     }
 
-    private void trackHosts(ClusterView cluster, Timestamp now) {
-        List<String> lostNow = cluster.lostHosts();
-        boolean aHostIsBack = !lostNow.containsAll(lostHosts);
-        if (inMinority && aHostIsBack) {
-            // This host may have been the isolated one, so discard what it observed meanwhile.
-            problems.clear();
+    private void trackHosts(Presence presence, Timestamp now) {
+        if (inMinority && presence.reports().map(HostReport::node).anyMatch(lostHosts::contains)) {
+            reconnectedAt = Optional.of(now);
             quietUntil = now.plus(RECONNECT_TIME);
-            settledAfter = now.plus(OpenProblems.RESOLVE_DELAY);
         }
-        lostHosts = lostNow;
-        inMinority = cluster.isMinority();
-        cluster.respondingHosts().forEach(host -> hostsSeenSinceStart.add(host.node()));
+        lostHosts = presence.lost().stream().map(ClusterReport.Agent::name).toList();
+        inMinority = presence.isMinority();
     }
 
     /**
      * Returns whether this host is the sender: the first host by name that has this receiver and no delivery
      * failure. If all have a failure, they take turns. All hosts compute the same result from the same reports.
      */
-    private boolean isSender(ClusterView cluster, AlertHistory history) {
-        List<HostReport> candidates = cluster.respondingHosts().stream()
+    private boolean isSender(Presence presence, AlertHistory history) {
+        List<HostReport> candidates = presence.reports()
+                .sorted(Comparator.comparing(HostReport::node))
                 .filter(host -> statusOf(host).receivers().contains(receiver))
                 .toList();
         if (candidates.isEmpty()) {
@@ -204,15 +221,19 @@ final class AlertPolicy {
                 .filter(host -> !statusOf(host).failing().containsKey(receiver))
                 .findFirst()
                 .orElse(candidates.get(turn));
-        return sender.node().equals(cluster.self());
+        return sender.node().equals(presence.self().name());
     }
 
     private static AlertStatus statusOf(HostReport host) {
         return host.alerts().orElse(AlertStatus.OFF);
     }
 
-    private static Set<Integer> ids(List<Finding> findings) {
-        return findings.stream().map(OpenProblems::id).collect(Collectors.toSet());
+    private static Set<Integer> ids(List<Problem> problems) {
+        return problems.stream().map(AlertPolicy::id).collect(Collectors.toSet());
+    }
+
+    private static int id(Problem problem) {
+        return DeliveryReceipt.id(problem.key());
     }
 
     private static boolean hasLasted(Optional<Timestamp> since, Duration time, Timestamp now) {
@@ -221,7 +242,7 @@ final class AlertPolicy {
 
     /** Returns whether the current state has been sent and is not about to change. */
     boolean isIdle() {
-        return urgentSince.isEmpty() && changedSince.isEmpty() && problems.isSettled();
+        return idle;
     }
 
     /**
@@ -236,9 +257,9 @@ final class AlertPolicy {
     }
 
     void onDelivered(Draft draft) {
-        idsSentByThisHost = draft.receipt().problems();
+        ownReceipt = Optional.of(draft.receipt());
         urgentSince = Optional.empty();
-        changedSince = Optional.empty();
+        newsSince = Optional.empty();
     }
 
     void onFailure(Timestamp now) {

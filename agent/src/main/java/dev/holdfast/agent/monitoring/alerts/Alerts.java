@@ -2,8 +2,8 @@ package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
+import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.config.AlertsConfig;
 import java.time.Instant;
@@ -50,13 +50,10 @@ public final class Alerts {
         program.setReceiver(config.program());
     }
 
-    /**
-     * Submits the cluster's latest status. Must be called every few seconds, and never blocks.
-     */
-    public void update(ClusterReport report) {
-        ClusterView cluster = new ClusterView(report);
-        webhook.update(cluster);
-        program.update(cluster);
+    /** Submits the tracker's latest state. Must be called every few seconds, and never blocks. */
+    public void update(Problems problems) {
+        webhook.update(problems);
+        program.update(problems);
     }
 
     /** Returns whether no message is pending, in which case the caller may poll the cluster less often. */

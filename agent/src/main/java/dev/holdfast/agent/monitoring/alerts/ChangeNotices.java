@@ -58,7 +58,7 @@ public final class ChangeNotices {
                     PlannedAbsences.JOIN_KEY_PREFIX + member.name() + "/" + member.generation(),
                     Description.of(member.name(), member.name() + " has joined the cluster")
                             .and("It is at " + address + ".")
-                            .withRemedy(SECURITY_ADVICE));
+                            .and(SECURITY_ADVICE));
         }
         changedSettings(change)
                 .forEach(setting ->
@@ -119,6 +119,6 @@ public final class ChangeNotices {
         };
         return Description.of(setting.key().label(), summary)
                 .and("That was set on " + setting.setBy() + ".")
-                .withRemedy(SECURITY_ADVICE);
+                .and(SECURITY_ADVICE);
     }
 }

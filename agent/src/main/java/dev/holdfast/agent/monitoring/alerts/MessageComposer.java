@@ -2,266 +2,182 @@ package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.Event;
-import dev.holdfast.agent.monitoring.status.ClusterFindings;
+import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.HostReport;
-import dev.holdfast.agent.monitoring.status.PlanReport;
-import dev.holdfast.agent.monitoring.status.SwarmReport;
+import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Composes the title and text of an alert: what has happened, the impact on clients, what Holdfast will do, and
- * one step for the operator. {@link AlertPolicy} decides when a message is due.
+ * Words a message from the texts of the findings and the events. {@link AlertPolicy} decides when one is due.
  *
- * @param problems the open problems, errors first
+ * @param firing the open problems, errors and causes first
  */
-record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> problems, Instant now) {
-    private static final int MAX_LINE_LENGTH = 400;
-    private static final String NOTHING_TO_DO = "There is nothing to do.";
+record MessageComposer(ClusterReport report, AlertHistory history, List<Problem> firing, Instant now) {
 
-    /** Returns a notice, a resolution or a problem report, depending on what has changed since the last message. */
-    AlertMessage compose() {
-        boolean hasErrors = problems.stream().anyMatch(Finding::isError);
-        Optional<Finding> newProblem = problems.stream().filter(this::isNew).findFirst();
+    private static final int MAX_LINE_LENGTH = 450;
+
+    /** Returns three lines: what is over, where the addresses are, and what is left to do. */
+    AlertMessage allClear() {
+        List<Finding> warnings = firing.stream().map(Problem::finding).toList();
+        String left = warnings.isEmpty()
+                ? "There is nothing to do."
+                : "Still open: " + oneLine(warnings.stream().map(warning -> warning.title() + "."))
+                        + " See: holdfast status";
+        // Docker notices a lost quorum late, so only the hosts tell how long that lasted.
+        boolean hostsWereLost = history.endings().stream().anyMatch(event -> event.kind() == Event.Kind.HOST_BACK);
+        Stream<Event> endings = history.endings().stream()
+                .filter(event -> !hostsWereLost || event.kind() != Event.Kind.QUORUM_BACK)
+                .sorted(Comparator.comparing(Event::kind));
+        return newMessage(
+                AlertMessage.Kind.RESOLVED,
+                Event.Level.OK,
+                warnings.isEmpty() ? "All is well again" : "All is well again, apart from warnings",
+                List.of(oneLine(endings.map(Event::text)), describeAddresses(), left));
+    }
+
+    /** Returns the message about the problems that have not been told yet, and about the notices. */
+    AlertMessage news(List<Problem> fresh) {
+        Optional<Event> force = history.notices().stream()
+                .filter(event -> event.kind() == Event.Kind.FORCED)
+                .findFirst();
         List<String> lines = new ArrayList<>(toLines(history.notices().stream().map(Event::text)));
-        if (!history.notices().isEmpty() && newProblem.isEmpty()) {
-            return composeNotice(lines);
+        if (fresh.isEmpty()) {
+            return notice(force, lines);
         }
-        // The end of the last error is reported as a resolution even if a new warning has appeared.
-        boolean hadErrors = history.lastReceipt().hasErrors();
-        if (!hasErrors && (newProblem.isEmpty() || hadErrors)) {
-            return composeResolution(lines);
+
+        Problem main = fresh.getFirst();
+        String title = force.isPresent()
+                        && isRepaired()
+                        && main.finding().isError()
+                        && main.finding().code().isServiceFault()
+                ? describeMissing(fresh)
+                : report.headline(main.finding());
+        Presence presence = report.presence();
+        boolean aboutHosts = main.finding().code() == FindingCode.HOST_UNREACHABLE && !presence.isCutOff();
+        List<String> down = presence.down().stream()
+                .filter(_ -> aboutHosts)
+                .map(ClusterReport.Agent::name)
+                .toList();
+        if (!down.isEmpty()) {
+            lines.add(self() + " gets no answer from " + TextFormat.joinWithAnd(down) + ". " + describeAddresses());
         }
-        Finding mainProblem = newProblem.orElseGet(problems::getFirst);
-        String title = newProblem.isEmpty() ? "Some problems are over, but not all" : title(mainProblem);
-        appendProblems(mainProblem, title, lines);
+        lines.addAll(toLines(fresh.stream()
+                .map(Problem::finding)
+                .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE || !down.contains(finding.subject()))
+                .map(finding -> lines.isEmpty() && finding.title().equals(title)
+                        ? finding.detail().orElse("")
+                        : finding.text())));
+        report.findings()
+                .filter(finding -> finding.code() == FindingCode.REPAIR_RUNNING)
+                .forEach(repair -> lines.add(repair.text()));
+        report.describeStoppedServices().filter(_ -> aboutHosts).ifPresent(lines::add);
+        lines.addAll(describeNextSteps(main.cause()));
         return newMessage(
                 AlertMessage.Kind.PROBLEM,
-                mainProblem.isError() && newProblem.isPresent() ? Event.Level.ERROR : Event.Level.WARNING,
+                main.finding().isError() ? Event.Level.ERROR : Event.Level.WARNING,
                 title,
                 lines);
     }
 
-    private boolean isNew(Finding finding) {
-        return !history.lastReceipt().problems().contains(OpenProblems.id(finding));
-    }
-
-    private AlertMessage composeNotice(List<String> lines) {
-        Event notice = findForce().orElse(history.notices().getLast());
-
-        String title = findForce().isPresent()
-                ? notice.host() + (cluster.isFullyRecovered() ? " has repaired the Swarm" : " is repairing the Swarm")
-                : notice.description().title();
-        if (lines.size() == 1 && title.equals(notice.description().title())) {
-            notice.description().body().ifPresent(body -> lines.set(0, body));
+    private AlertMessage notice(Optional<Event> force, List<String> lines) {
+        Event notice = force.orElse(history.notices().getLast());
+        String title = force.isEmpty()
+                ? notice.description().title()
+                : notice.host() + (isRepaired() ? " has repaired the Swarm" : " has begun to repair the Swarm");
+        if (force.isEmpty() && lines.size() == 1) {
+            notice.description().detail().ifPresent(body -> lines.set(0, body));
         }
-        if (!problems.isEmpty()) {
-            appendProblems(problems.getFirst(), title, lines);
-        }
+        firing.stream()
+                .filter(problem -> problem.present() && problem.finding().isError())
+                .findFirst()
+                .ifPresent(error -> {
+                    lines.add("Still open: " + report.headline(error.finding()) + ".");
+                    lines.addAll(describeNextSteps(error.cause()));
+                });
         return newMessage(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines);
     }
 
-    private Optional<Event> findForce() {
-        return history.notices().stream()
-                .filter(event -> event.kind() == Event.Kind.FORCED)
-                .findFirst();
+    private boolean isRepaired() {
+        return Stream.of(
+                        FindingCode.SWARM_NO_LEADER,
+                        FindingCode.REPAIR_RUNNING,
+                        FindingCode.TWO_LEADERS,
+                        FindingCode.DOCKER_DOWN,
+                        FindingCode.NETWORK_BROKEN)
+                .noneMatch(report::has);
     }
 
-    private AlertMessage composeResolution(List<String> lines) {
-        List<String> cutOff = history.cutOffHosts();
-        if (!cutOff.isEmpty()) {
-            lines.add(TextFormat.joinWithAnd(cutOff) + (cutOff.size() == 1 ? " was" : " were")
-                    + " cut off from the network.");
-        }
-        lines.addAll(toLines(history.endings().stream().map(Event::text)));
-        lines.addAll(describeAddresses("Clients reach %s on %s."));
-        // An error may have affected clients in a way that was not measured, so "no outage" requires that none ended.
-        boolean onlyHostsReturned = !history.endings().isEmpty()
-                && history.endings().stream().noneMatch(event -> event.kind() == Event.Kind.ERROR_OVER);
-        lines.addAll(toLines(history.clientWaits().entrySet().stream()
-                .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
-                .map(wait -> "Clients of " + wait.getKey() + " waited up to "
-                        + TextFormat.duration(wait.getValue().plusMillis(999)) + ".")));
-        if (history.clientWaits().isEmpty() && onlyHostsReturned) {
-            lines.add("Holdfast saw no outage for clients.");
-        }
-        lines.addAll(toLines(problems.stream().map(finding -> "Still open: " + finding.text())));
-        lines.add(problems.isEmpty() ? NOTHING_TO_DO : describeNextStep(problems.getFirst()));
-        return newMessage(
-                AlertMessage.Kind.RESOLVED,
-                Event.Level.OK,
-                problems.isEmpty() ? "All is well again" : "All is well again, apart from warnings",
-                lines);
+    private static String describeMissing(List<Problem> fresh) {
+        List<String> missing = fresh.stream()
+                .map(Problem::finding)
+                .filter(finding -> finding.code().isServiceFault())
+                .map(Finding::subject)
+                .distinct()
+                .sorted()
+                .toList();
+        return "The Swarm is repaired, but " + Excerpt.join(", ", missing) + (missing.size() == 1 ? " is" : " are")
+                + " not back";
     }
 
-    /** Appends the lost hosts, the other problems, the impact on clients, the planned repair and the next step. */
-    private void appendProblems(Finding mainProblem, String title, List<String> lines) {
-        List<String> lost = cluster.lostHosts();
-        if (!lost.isEmpty()) {
-            lines.add(cluster.self() + " gets no answer from " + TextFormat.joinWithAnd(lost) + ".");
-        }
-        if (cluster.isCutOff()) {
-            lines.add("It can't tell what clients notice: the other hosts may be well.");
-            lines.add("To do: "
-                    + ClusterFindings.checkCable(cluster.report().agents().getFirst()));
-            return;
-        }
-        lines.addAll(toLines(Stream.concat(
-                        Stream.of(mainProblem),
-                        problems.stream().filter(finding -> finding.isError() || isNew(finding)))
-                .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE)
-                .flatMap(finding -> (lines.isEmpty() && finding.title().equals(title)
-                                ? finding.detail()
-                                : Optional.of(finding.text()))
-                        .stream())));
-        List<String> impacts = toLines(problems.stream().flatMap(finding -> Advice.impact(finding).stream()));
-        // The service behind an address may be among those that are lost.
-        lines.addAll(impacts.isEmpty() && findForce().isEmpty() ? describeAddresses("%s is on %s.") : impacts);
-        cluster.report().describeStoppedServices().ifPresent(lines::add);
-        describeRepair().ifPresent(lines::add);
-        lines.add(describeNextStep(mainProblem));
-    }
-
-    private List<String> describeAddresses(String sentence) {
-        Stream<String> shared = cluster.report().addresses().stream()
-                .filter(group -> group.holder().isPresent())
-                .map(group -> sentence.formatted(
-                        Excerpt.join(", ", group.addresses()), group.holder().get()));
-        Stream<String> ofServices = cluster.report().agents().getFirst().status().stream()
+    /** Returns where the addresses are, and how long their failovers took. */
+    private String describeAddresses() {
+        Stream<String> shared = report.addresses().stream()
+                .flatMap(group ->
+                        group
+                                .holder()
+                                .map(holder -> Excerpt.join(", ", group.addresses()) + " is on " + holder + ".")
+                                .stream());
+        Stream<String> ofServices = report.presence().self().status().stream()
                 .flatMap(local -> local.vrrp().serviceAddresses().stream())
                 .filter(address -> !address.holders().isEmpty())
-                .map(address -> sentence.formatted(address.address(), TextFormat.joinWithAnd(address.holders())));
-        return toLines(Stream.concat(shared, ofServices));
+                .map(address -> address.address() + " is on " + TextFormat.joinWithAnd(address.holders()) + ".");
+        Stream<String> moves = history.failovers().entrySet().stream()
+                .map(move -> (history.failovers().size() == 1
+                                        && report.addresses().size() == 1
+                                ? "The address"
+                                : move.getKey())
+                        + " moved in " + TextFormat.duration(move.getValue().plusMillis(999)) + ".");
+        return (oneLine(Stream.concat(shared, ofServices)) + " " + oneLine(moves)).strip();
     }
 
-    /** Returns what Holdfast does about a lost quorum, or empty if no repair is needed or under way. */
-    private Optional<String> describeRepair() {
-        if (cluster.isRepaired(history) && problems.stream().anyMatch(OpenProblems::isMissingService)) {
-            // The repair is over, so do not promise that the services that are still missing will be back soon.
-            return Optional.empty();
-        }
-        if (findForce().isPresent() && !cluster.isFullyRecovered()) {
-            return Optional.of(
-                    "Services stop meanwhile, and come back by themselves. Those with data on a lost host wait for it.");
-        }
-        if (cluster.findHealerReport().isEmpty()
-                && !ClusterReport.lacksQuorum(cluster.report().agents())) {
-            return Optional.empty();
-        }
-        List<String> lost = cluster.lostHosts();
-        String subject = lost.isEmpty() ? "The Swarm" : "Without " + TextFormat.joinWithAnd(lost) + ", the Swarm";
-        return Optional.of(
-                subject + " has no quorum, so it can't replace services that have stopped. " + describeHealPlan());
+    /** Returns the remedy of the cause, and those of the obstacles among its effects. */
+    private List<String> describeNextSteps(Finding cause) {
+        return toLines(cause.withVisibleEffects()
+                .filter(finding ->
+                        !finding.remedy().isEmpty() && (finding.equals(cause) || finding.code() != cause.code()))
+                .filter(finding -> finding.code() != FindingCode.HEALING_BLOCKED || finding.equals(cause))
+                .flatMap(this::stepsOf)
+                .map(step -> "To do: " + step));
     }
 
-    private String describeHealPlan() {
-        if (cluster.swarmReports().noneMatch(swarm -> swarm.policy().repairsAutomatically())) {
-            return "Holdfast will not repair it, because the policy is observe.";
-        }
-        if (cluster.respondingHosts().stream().allMatch(HostReport::maintenance)) {
-            return "Holdfast will not repair it from a host in maintenance.";
-        }
-        Optional<SwarmReport> healer = cluster.findHealerReport();
-        Optional<String> delay = healer.flatMap(this::formatDelay);
-        if (cluster.isHealWithheld()) {
-            String period = delay.map(time -> "for the next " + time).orElse("for now");
-            return "Holdfast does not repair it " + period + ". " + explainWait(healer.orElseThrow());
-        }
-        if (cluster.report().agents().stream()
-                .anyMatch(agent -> agent.isUnreachableBecause(ClusterReport.UnreachableReason.EXPECTED_BACK))) {
-            return "Before it repairs that, Holdfast gives hosts that were shut down time to return.";
-        }
-        return "Holdfast will repair it" + TextFormat.prefixIfPresent(" in ", delay)
-                + ", if that is safe and brings a service back. Otherwise it waits longer for the hosts.";
+    /** A procedure gets general advice, because its commands may be stale and harmful by the time they are read. */
+    private Stream<String> stepsOf(Finding finding) {
+        boolean isProcedure = finding.remedy().size() > 1
+                && finding.code() != FindingCode.HOST_UNREACHABLE
+                && finding.code() != FindingCode.SWARM_NO_LEADER;
+        return isProcedure
+                ? Stream.of(Advice.remedy(finding.code(), finding.host().orElse(self())))
+                : finding.remedy().stream();
     }
 
-    /** Names {@code heal now} only if the healer merely waits for the hosts, and no safeguard objects. */
-    private String explainWait(SwarmReport healer) {
-        PlanReport plan = healer.forcePlan();
-        List<String> degraded =
-                healer.services().map(services -> services.outage().degraded()).orElse(List.of());
-        if (degraded.isEmpty() || !(plan.hasReason(Reason.SERVICES_RUN) || plan.hasReason(Reason.EXPECTED_BACK))) {
-            return Printable.shortLine("The host that would do it says: " + plan.explanation() + ".");
-        }
-        String host = cluster.respondingHosts().stream()
-                .filter(report -> report.swarm().equals(Optional.of(healer)))
-                .findFirst()
-                .orElseThrow()
-                .node();
-        return "It waits for the hosts, because a repair interrupts services.\n"
-                + Printable.shortLine(String.join(", ", degraded))
-                + (degraded.size() == 1 ? " has" : " have")
-                + " lost replicas, and a proxy may still send requests to them."
-                + " If clients get errors and the lost hosts are really off, run on " + host
-                + ": sudo holdfast heal now";
+    private String self() {
+        return report.presence().self().name();
     }
 
-    private Optional<String> formatDelay(SwarmReport swarm) {
-        return swarm.forcePlan()
-                .waitingUntil()
-                .map(until -> TextFormat.roughDuration(now.until(until).toSeconds() + 1));
-    }
-
-    /**
-     * Returns the operator's next step. A remedy with several commands gets general advice, because they may be stale
-     * and harmful by the time the message is read.
-     */
-    private String describeNextStep(Finding mainProblem) {
-        // For an error, the advice addresses its root cause, such as the lost host behind a missing service.
-        Finding cause = mainProblem.isError() ? findRootCause(mainProblem) : mainProblem;
-        boolean aboutLostHost = cause.flatten()
-                .anyMatch(finding -> finding.code() == FindingCode.HOST_UNREACHABLE && finding.isError());
-        boolean wasTold = cluster.lostHosts().stream()
-                .allMatch(host ->
-                        history.lastReceipt().problems().contains(OpenProblems.id(FindingCode.HOST_UNREACHABLE, host)));
-        if (aboutLostHost && wasTold && cause.code() != FindingCode.TWO_LEADERS) {
-            // The first message had the alternatives.
-            return "To do: " + cause.remedy().getFirst();
-        }
-        if (cause.remedy().size() == 1 || (aboutLostHost && cause.code() != FindingCode.TWO_LEADERS)) {
-            return "To do: " + String.join("\n", cause.remedy());
-        }
-        return !cause.isProblem()
-                ? NOTHING_TO_DO
-                : "To do: " + Advice.remedy(cause.code(), cause.host().orElse(cluster.self()));
-    }
-
-    private Finding findRootCause(Finding problem) {
-        return cluster.report().problems().stream()
-                .filter(root -> root.flatten().anyMatch(problem::equals))
-                .findFirst()
-                .orElse(problem);
-    }
-
-    private String title(Finding mainProblem) {
-
-        if (cluster.isRepaired(history) && OpenProblems.isMissingService(mainProblem)) {
-            List<String> missing = problems.stream()
-                    .filter(OpenProblems::isMissingService)
-                    .map(Finding::subject)
-                    .distinct()
-                    .sorted()
-                    .toList();
-            return "The Swarm is repaired, but " + Excerpt.join(", ", missing) + (missing.size() == 1 ? " is" : " are")
-                    + " not back";
-        }
-        return cluster.report()
-                .lostHostsTitle()
-                .filter(_ -> cluster.isCutOff() || mainProblem.code() == FindingCode.HOST_UNREACHABLE)
-                .orElse(mainProblem.title());
+    private static String oneLine(Stream<String> sentences) {
+        return String.join(" ", toLines(sentences));
     }
 
     private static List<String> toLines(Stream<String> sentences) {
@@ -269,13 +185,12 @@ record MessageComposer(ClusterView cluster, AlertHistory history, List<Finding> 
     }
 
     private AlertMessage newMessage(AlertMessage.Kind kind, Event.Level level, String title, List<String> lines) {
-        return new AlertMessage(
-                kind,
-                level,
-                title,
-                String.join("\n", lines),
-                problems.stream().map(Finding::key).toList(),
-                now,
-                cluster.self());
+        String text = lines.stream()
+                .filter(line -> !line.isEmpty())
+                .map(String::strip)
+                .collect(Collectors.joining("\n"));
+        List<String> keys =
+                firing.stream().map(problem -> problem.finding().key()).toList();
+        return new AlertMessage(kind, level, title, text, keys, now, self());
     }
 }

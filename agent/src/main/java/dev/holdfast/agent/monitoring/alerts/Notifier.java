@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
+import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.config.AlertsConfig.Receiver;
@@ -37,7 +38,7 @@ final class Notifier {
     private final DeliveryState state = new DeliveryState();
 
     /** The newest update that the job has not taken yet. Older updates are dropped. */
-    private final AtomicReference<@Nullable ClusterView> pendingUpdate = new AtomicReference<>();
+    private final AtomicReference<@Nullable Problems> pendingUpdate = new AtomicReference<>();
 
     private volatile boolean idle = true;
 
@@ -55,14 +56,14 @@ final class Notifier {
     }
 
     /** Hands the cluster's latest state to the job. Never blocks. */
-    void update(ClusterView cluster) {
-        pendingUpdate.set(cluster);
+    void update(Problems problems) {
+        pendingUpdate.set(problems);
         job.wake();
     }
 
     private void run() throws InterruptedException {
-        ClusterView cluster = pendingUpdate.getAndSet(null);
-        if (cluster == null) {
+        Problems problems = pendingUpdate.getAndSet(null);
+        if (problems == null) {
             return;
         }
         Optional<? extends Receiver> target = state.receiver();
@@ -74,12 +75,12 @@ final class Notifier {
         if (policy == null) {
             policy = new AlertPolicy(target.get().configKey(), now());
         }
-        sendIfDue(policy, target.get(), cluster);
+        sendIfDue(policy, target.get(), problems);
     }
 
-    private void sendIfDue(AlertPolicy activePolicy, Receiver target, ClusterView cluster) throws InterruptedException {
+    private void sendIfDue(AlertPolicy activePolicy, Receiver target, Problems problems) throws InterruptedException {
         AlertHistory alertHistory = history.alertHistory(target.configKey());
-        Optional<AlertPolicy.Draft> draft = activePolicy.evaluate(cluster, alertHistory, now());
+        Optional<AlertPolicy.Draft> draft = activePolicy.evaluate(problems, alertHistory, now());
         idle = activePolicy.isIdle();
 
         Optional<DeliveryFailure> probeFailure = Optional.empty();
@@ -95,8 +96,8 @@ final class Notifier {
             return;
         }
 
-        Optional<DeliveryFailure> deliveryFailure = deliver(target, draft.get().message());
-        if (deliveryFailure.isPresent()) {
+        Optional<AlertMessage> message = draft.get().message();
+        if (message.isPresent() && deliver(target, message.get()).isPresent()) {
             activePolicy.onFailure(now());
             return;
         }

@@ -84,7 +84,7 @@ public record AddressMove(
         Duration age = Duration.ofNanos(now - first.nanos);
         Optional<String> peer = findPeerName(moves, names).or(() -> first.peerAddress.map(IpAddress::toString));
         if (first.taken) {
-            // Clients wait only if a known MASTER has stopped advertising. A planned hand-over leaves no gap.
+            // There is a gap only if a known MASTER has stopped advertising. A planned hand-over leaves no gap.
             boolean failover = first.reason == TransitionReason.MASTER_DOWN && peer.isPresent();
             Duration clientWait = failover ? first.sinceLastAdvert : Duration.ZERO;
             Description text = first.describeTakeOver(self, vipText, peer);
@@ -148,10 +148,7 @@ public record AddressMove(
             case MASTER_DOWN ->
                 Description.of(vipText, title + ", which fell silent")
                         .and(String.format(
-                                Locale.ROOT,
-                                "Clients of %s waited up to %.1f s.",
-                                vipText,
-                                sinceLastAdvert.toMillis() / 1e3));
+                                Locale.ROOT, "The address moved in %.1f s.", sinceLastAdvert.toMillis() / 1e3));
             case MASTER_RESIGNED -> Description.of(vipText, title + ", which hands over");
             case PREEMPTED_LOWER_PRIORITY -> Description.of(vipText, title + ", which has a lower priority");
             default -> text.because(reason.text());

@@ -10,44 +10,33 @@ import java.util.Optional;
  * @param subject what the event is about, such as a host, some addresses or some services
  * @param title a short statement without a final period
  * @param detail whole sentences that follow the title
- * @param remedy a sentence on what the operator can do
  */
-public record Description(String subject, String title, Optional<String> detail, Optional<String> remedy) {
+public record Description(String subject, String title, Optional<String> detail) {
+
     /** Limits the texts, which may come from another host. */
     public Description {
         subject = limit(subject, 100);
         title = limit(title, 150);
         detail = detail.map(text -> limit(text, 300));
-        remedy = remedy.map(text -> limit(text, 150));
     }
 
     public static Description of(String subject, String title) {
-        return new Description(subject, title, Optional.empty(), Optional.empty());
+        return new Description(subject, title, Optional.empty());
     }
 
     /** Returns a copy with a further sentence in its detail. */
     public Description and(String sentence) {
         return new Description(
-                subject, title, Optional.of(detail.map(text -> text + " ").orElse("") + sentence), remedy);
+                subject, title, Optional.of(detail.map(text -> text + " ").orElse("") + sentence));
     }
 
     Description because(String reason) {
         return and("The reason: " + reason + ".");
     }
 
-    public Description withRemedy(String sentence) {
-        return new Description(subject, title, detail, Optional.of(sentence));
-    }
-
-    /** Returns the title, the detail and the remedy in one line. */
+    /** Returns the title and the detail in one line. */
     public String text() {
-        return title + "." + TextFormat.prefixIfPresent(" ", body());
-    }
-
-    /** Returns the sentences that follow the title. */
-    public Optional<String> body() {
-        return detail.map(text -> text + TextFormat.prefixIfPresent(" ", remedy))
-                .or(() -> remedy);
+        return title + "." + TextFormat.prefixIfPresent(" ", detail);
     }
 
     private static String limit(String text, int maxLength) {

@@ -48,18 +48,15 @@ public record Event(
         ADDRESS_RELEASED(Level.INFO),
         QUORUM_LOST(Level.ERROR),
         QUORUM_BACK(Level.OK),
-        /** Holdfast has declined to heal or repair the Swarm, so an operator may have to act. */
-        REFUSED(Level.WARNING),
+
         /** A new cluster was forced. */
         FORCED(Level.WARNING),
-        /** The managers that a forced new cluster had removed are Raft members again. */
-        MANAGERS_BACK(Level.OK),
+
         /** A one-off announcement, such as a changed setting. */
         NOTICE(Level.INFO),
         /** Holdfast has run a repair operation other than a force, such as restarting Docker. */
         ACTED(Level.INFO),
-        SERVICES_DOWN(Level.ERROR),
-        SERVICES_BACK(Level.OK),
+
         /** A warning has persisted and needs an operator's attention. */
         TO_DO(Level.WARNING),
         /** A {@link #TO_DO} warning has ended. */

@@ -34,8 +34,6 @@ final class EventLogReplicator {
     /** The hosts with which a synchronization has succeeded since {@link #onLogChanged}. */
     private final Set<String> syncedHosts = new HashSet<>();
 
-    private record SyncResult(String host, boolean succeeded) {}
-
     EventLogReplicator(EventLog log, Supplier<Peers> peers) {
         this.log = log;
         this.peers = peers;
@@ -52,17 +50,11 @@ final class EventLogReplicator {
     /** Synchronizes concurrently with all reachable hosts that may lack entries, and waits for the results. */
     void replicate() {
         List<String> hosts = findReachableUnsyncedHosts();
-        if (hosts.isEmpty()) {
-            return;
-        }
-        List<SyncResult> results = hosts.stream()
-                .gather(Gatherers.mapConcurrent(hosts.size(), this::syncWith))
-                .toList();
-        for (SyncResult result : results) {
-            if (result.succeeded()) {
-                syncedHosts.add(result.host());
-            }
-        }
+        hosts.stream()
+                .gather(Gatherers.mapConcurrent(
+                        hosts.size() + 1,
+                        host -> Optional.of(host).filter(_ -> log.syncWith(message -> send(host, message)))))
+                .forEach(synced -> synced.ifPresent(syncedHosts::add));
     }
 
     private List<String> findReachableUnsyncedHosts() {
@@ -73,11 +65,6 @@ final class EventLogReplicator {
                 .map(AgentReport::agent)
                 .filter(host -> !syncedHosts.contains(host))
                 .toList();
-    }
-
-    private SyncResult syncWith(String host) {
-        boolean succeeded = log.syncWith(message -> send(host, message));
-        return new SyncResult(host, succeeded);
     }
 
     /** Returns the host's reply, or empty if there is no readable reply. */

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.vrrp.engine.ffi.BootClock;
 import java.nio.file.Path;
@@ -21,15 +21,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Records the cluster's history, which {@code holdfast history}, the status page and the alerts read.
  *
- * <p>Each host writes its own address moves ({@link AddressMove}), and the changes that {@link EventDetector}
- * finds in its snapshots of the cluster, to its {@link EventLog}. The log is saved and replicated, so that all
+ * <p>Each host writes its own address moves ({@link AddressMove}), its repairs, and the transitions of its problem
+ * tracker to its {@link EventLog}. The log is saved and replicated, so that all
  * hosts derive the same {@link Timeline}. A background job does this work, and passes through the {@link State}s
  * in order.
  *
@@ -46,7 +45,7 @@ public final class HistoryRecorder implements AutoCloseable {
          * and the other host's logical clock puts the new entries in order.
          */
         CATCHING_UP,
-        /** The agent's start is recorded. Each run of the job records the queued moves and the latest snapshot. */
+        /** The agent's start is recorded. Each run of the job records the queued moves and the latest repairs. */
         RECORDING,
         /** After {@link #stop}, the job has recorded the remaining moves and the agent's stop. */
         STOPPED
@@ -72,7 +71,7 @@ public final class HistoryRecorder implements AutoCloseable {
     private final EventLogFile file;
     private final EventLogReplicator replicator;
     private final Timestamp started = HealClock.system().timestamp();
-    private final EventDetector detector = new EventDetector(started);
+    private final OperationEvents operations = new OperationEvents();
 
     /** Uses the boot clock, which keeps counting during a suspend, so that a suspend is not taken for a clock step. */
     private final EventLog log = new EventLog(
@@ -80,7 +79,7 @@ public final class HistoryRecorder implements AutoCloseable {
             () -> new Timestamp(BootClock.nanos(), Instant.now()));
 
     private final Queue<AddressMove> moves = new LinkedBlockingQueue<>(MAX_QUEUED_MOVES);
-    private final AtomicReference<@Nullable HostSnapshot> pendingSnapshot = new AtomicReference<>();
+
     private final Scheduler.Job job;
     private final CountDownLatch stopped = new CountDownLatch(1);
 
@@ -91,6 +90,9 @@ public final class HistoryRecorder implements AutoCloseable {
     private volatile State state = State.NEW;
 
     private volatile @Nullable Timestamp stopRequestedAt;
+
+    /** The healer's latest world, whose journal has the repairs. */
+    private volatile Optional<World> world = Optional.empty();
 
     public HistoryRecorder(Path stateDir, Supplier<String> hostName, Supplier<Peers> peers, Scheduler scheduler) {
         this.file = new EventLogFile(stateDir);
@@ -118,19 +120,15 @@ public final class HistoryRecorder implements AutoCloseable {
         }
     }
 
-    /**
-     * Submits this host's current view of the cluster. Must be called every few seconds, and never blocks.
-     * {@link HostSnapshot} describes the parameters.
-     */
-    public void submitSnapshot(List<String> members, Optional<Round> round, List<Finding> findings, boolean linkDown) {
-        pendingSnapshot.set(new HostSnapshot(
-                hostName.get(),
-                HealClock.system().timestamp(),
-                members,
-                peers.get().hosts(),
-                round,
-                findings,
-                linkDown));
+    /** Records the repairs in the healer's journal. Must be called every few seconds, and never blocks. */
+    public void recordRepairs(Optional<World> latest) {
+        world = latest;
+        job.wake();
+    }
+
+    /** Records the problems that have started or ended. */
+    public void recordTransitions(Problems problems) {
+        log.write(hostName.get(), log.timeline().toEvents(hostName.get(), problems));
         job.wake();
     }
 
@@ -221,10 +219,10 @@ public final class HistoryRecorder implements AutoCloseable {
         return replicator.isSyncedWithAnyHost() || peers.get().hosts().channelDisabled() || timedOut;
     }
 
-    /** Records the agent's start (the first time), the queued moves, and either the stop or the latest snapshot. */
+    /** Records the agent's start (the first time), the queued moves, the new repairs, and the stop. */
     private void recordPendingEvents(Optional<Timestamp> stopTime) {
         String host = hostName.get();
-        HostSnapshot snapshot = pendingSnapshot.getAndSet(null);
+
         Timestamp now = HealClock.system().timestamp();
         List<LocalEvent> events = new ArrayList<>();
         if (state == State.CATCHING_UP) {
@@ -236,14 +234,10 @@ public final class HistoryRecorder implements AutoCloseable {
             List<AddressMove> batch = removeOldestBatchOfMoves();
             events.addAll(AddressMove.toEvents(batch, host, peers.get().hosts().byAddress(), now.nanos()));
         }
-        if (stopTime.isPresent()) {
-            events.add(LocalEvent.agentStopped(host).backdatedBy(now.since(stopTime.get())));
-        } else if (snapshot != null) {
-            Duration snapshotAge = now.since(snapshot.now());
-            for (LocalEvent event : detector.detect(snapshot, log.timeline())) {
-                events.add(event.backdatedBy(snapshotAge));
-            }
-        }
+        world.ifPresent(latest -> operations
+                .collectNew(host, latest, log.timeline())
+                .forEach(event -> events.add(event.backdatedBy(now.since(latest.now())))));
+        stopTime.ifPresent(time -> events.add(LocalEvent.agentStopped(host).backdatedBy(now.since(time))));
         log.write(host, events);
     }
 

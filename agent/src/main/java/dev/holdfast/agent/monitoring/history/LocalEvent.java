@@ -1,7 +1,10 @@
 package dev.holdfast.agent.monitoring.history;
 
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
+import dev.holdfast.agent.monitoring.problems.Problem;
+import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.runtime.text.Printable;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.time.Duration;
@@ -14,7 +17,7 @@ import java.util.Optional;
  * @param key identifies the subject, as {@code TYPE/NAME}; the start and the end of a problem share a key
  * @param description the texts for the history; empty if the event is hidden, which means only tracked and replicated
  * @param age the time between the event and its being written to the log
- * @param clientWait for a failover, how long the virtual address was unreachable; otherwise zero
+ * @param clientWait for a failover, the time from the last advert of the old holder to the take-over; otherwise zero
  * @param receipt present if the event records the delivery of an alert to the receiver named by {@code key}
  */
 record LocalEvent(
@@ -26,13 +29,6 @@ record LocalEvent(
         Duration clientWait,
         Optional<DeliveryReceipt> receipt) {
 
-    private static final String HOST_LOST_PREFIX = "host/";
-    private static final String ALL_HOSTS_LOST_PREFIX = "alone/";
-    private static final String SERVICE_WAITS_PREFIX = FindingCode.WAITS_FOR_HOST.label() + "/";
-
-    /** The key of an outage of services. */
-    static final String SERVICE_OUTAGE_KEY = "services";
-
     private static final int MAX_KEY_LENGTH = 300;
 
     /** How an event relates to other events with the same key. */
@@ -42,6 +38,8 @@ record LocalEvent(
         ONE_OFF,
         /** The start of a problem, which other hosts may observe too. */
         START,
+        /** The same, seen while at least half of the hosts were lost. The observer may have been cut off. */
+        START_IN_MINORITY,
         /** The end of a problem. */
         END,
         /** This host has yielded a virtual address to another host, which may record the same move. */
@@ -94,46 +92,38 @@ record LocalEvent(
                 Optional.of(receipt));
     }
 
-    /** Returns the key of the problem that one host is unreachable. */
-    static String hostLostKey(String lostHost) {
-        return HOST_LOST_PREFIX + lostHost;
-    }
+    /** Returns the event for the start or the end of a problem. */
+    static LocalEvent of(Transition transition, boolean inMinority) {
+        Finding finding = transition.problem().finding();
+        boolean start = transition.isStart();
+        Event.Kind kind;
+        if (finding.code() == FindingCode.HOST_UNREACHABLE) {
+            kind = start ? Event.Kind.HOST_LOST : Event.Kind.HOST_BACK;
+        } else if (finding.code() == FindingCode.SWARM_NO_LEADER
+                && finding.subject().equals(Finding.SWARM)) {
+            kind = start ? Event.Kind.QUORUM_LOST : Event.Kind.QUORUM_BACK;
+        } else if (finding.isError()) {
+            kind = start ? Event.Kind.ERROR : Event.Kind.ERROR_OVER;
+        } else {
+            kind = start ? Event.Kind.TO_DO : Event.Kind.DONE;
+        }
+        Phase phase = !start ? Phase.END : inMinority ? Phase.START_IN_MINORITY : Phase.START;
 
-    /** Returns the key of the problem that a host has lost contact with all other hosts at once. */
-    static String allHostsLostKey(String observer) {
-        return ALL_HOSTS_LOST_PREFIX + observer;
-    }
-
-    boolean isHidden() {
-        return description.isEmpty();
+        return new LocalEvent(
+                phase,
+                kind,
+                transition.problem().key(),
+                new Description(finding.subject(), transition.title(), transition.detail()),
+                transition.age());
     }
 
     boolean isAboutLossOf(String host) {
-        return key.equals(hostLostKey(host));
-    }
-
-    boolean isAboutLossOfAllHosts() {
-        return key.startsWith(ALL_HOSTS_LOST_PREFIX);
-    }
-
-    /** Returns whether the event is about a service that waits for the lost node that has its data. */
-    boolean isAboutWaitForDataNode() {
-        return key.startsWith(SERVICE_WAITS_PREFIX);
+        return key.equals(Problem.key(FindingCode.HOST_UNREACHABLE, host));
     }
 
     /** Returns whether this host took over a virtual address from a MASTER that had stopped advertising. */
     boolean isFailover() {
         return clientWait.isPositive();
-    }
-
-    /** Returns the NAME part of the key, such as a host or a service. */
-    String subject() {
-        return key.substring(key.indexOf('/') + 1);
-    }
-
-    /** Returns the code of the finding that the key names, or {@link FindingCode#OTHER}. */
-    FindingCode code() {
-        return FindingCode.fromLabel(key.replaceFirst("/.*", ""));
     }
 
     LocalEvent backdatedBy(Duration time) {

@@ -21,40 +21,41 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Turns the repairs in the healer's journal into history events for {@link EventDetector}, each only once.
+ * Turns the repairs in the healer's journal into history events, each only once.
  * Not thread-safe.
  */
 final class OperationEvents {
     /** Older operations are ignored: their events may have been evicted from the log, and would be recorded again. */
     private static final Duration MAX_OPERATION_AGE = Duration.ofHours(1);
 
+    /** Pins that appear within this time after a force are attributed to its watchdog. */
+    private static final Duration WATCHDOG_TIME = Duration.ofMinutes(5);
+
     /** The event keys that the previous call has handled. After a restart, only the log prevents duplicates. */
     private Set<String> recordedOperationKeys = Set.of();
 
     /** Returns events for the new operations in the heal journal, including one that a crash has interrupted. */
-    List<LocalEvent> collectNew(HostSnapshot snapshot, World world, Timeline timeline) {
+    List<LocalEvent> collectNew(String self, World world, Timeline timeline) {
         List<LocalEvent> events = new ArrayList<>();
         Set<String> recentKeys = new HashSet<>();
         for (ActionHistory.Entry entry : world.history().entries()) {
-            boolean ranRecently =
-                    entry.wasExecuted() && entry.endedAt().isYoungerThan(MAX_OPERATION_AGE, snapshot.now());
+            boolean ranRecently = entry.wasExecuted() && entry.endedAt().isYoungerThan(MAX_OPERATION_AGE, world.now());
             if (!ranRecently) {
                 continue;
             }
             String key = entry.action().label() + "/" + Long.toHexString(entry.id());
             recentKeys.add(key);
             if (isNew(key, timeline)) {
-                events.addAll(toEvents(entry, key, snapshot, world));
+                events.addAll(toEvents(entry, key, self, world));
             }
             for (Operation.ServicePin pin : findWatchdogPins(entry, world)) {
                 String pinKey = key + "/" + pin.serviceId();
                 recentKeys.add(pinKey);
                 if (isNew(pinKey, timeline)) {
                     Description text = Description.of(
-                                    snapshot.self(),
-                                    snapshot.self() + " pins " + Operation.ServicePin.describe(List.of(pin)))
+                                    self, self + " pins " + Operation.ServicePin.describe(List.of(pin)))
                             .because(Reason.KEEP_WITH_DATA.text());
-                    Duration age = snapshot.now().since(entry.endedAt());
+                    Duration age = world.now().since(entry.endedAt());
                     events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));
                 }
             }
@@ -63,17 +64,14 @@ final class OperationEvents {
         return events;
     }
 
-    private static List<LocalEvent> toEvents(
-            ActionHistory.Entry entry, String key, HostSnapshot snapshot, World world) {
+    private static List<LocalEvent> toEvents(ActionHistory.Entry entry, String key, String self, World world) {
         Event.Kind kind = entry.action() == Action.FORCE ? Event.Kind.FORCED : Event.Kind.ACTED;
-        Duration age = snapshot.now().since(entry.startedAt());
-        LocalEvent event =
-                new LocalEvent(LocalEvent.Phase.ONE_OFF, kind, key, describeEntry(snapshot.self(), entry, world), age);
+        Duration age = world.now().since(entry.startedAt());
+        LocalEvent event = new LocalEvent(LocalEvent.Phase.ONE_OFF, kind, key, describeEntry(self, entry, world), age);
         if (entry.operation() instanceof Operation.Force force && force.hasUnnamedVolumes()) {
             Description text = Description.of(
-                            snapshot.self(),
-                            snapshot.self() + " keeps its tasks' old unnamed volumes in stopped containers")
-                    .withRemedy("List them with docker ps -a -f label=" + ServiceGateway.KEPT_LABEL
+                            self, self + " keeps its tasks' old unnamed volumes in stopped containers")
+                    .and("List them with docker ps -a -f label=" + ServiceGateway.KEPT_LABEL
                             + "; that label has the command that deletes them.");
             return List.of(
                     event, new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, key + "/volumes", text, age));
@@ -93,7 +91,7 @@ final class OperationEvents {
      * although the agent has not added them.
      */
     private static List<Operation.ServicePin> findWatchdogPins(ActionHistory.Entry entry, World world) {
-        boolean isRecent = entry.endedAt().isYoungerThan(AlertHistory.FORCE_EFFECT_WINDOW, world.now());
+        boolean isRecent = entry.endedAt().isYoungerThan(WATCHDOG_TIME, world.now());
         if (!isRecent || !(entry.operation() instanceof Operation.Force force)) {
             return List.of();
         }

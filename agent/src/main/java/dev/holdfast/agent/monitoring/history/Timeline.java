@@ -1,30 +1,28 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.monitoring.problems.Problems;
+import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Merges the {@link EventLog} entries of all hosts into the history that operators see, with one {@link Event}
  * for each occurrence. {@link #of} replays the entries in order; afterwards the timeline is immutable.
  *
- * <p>If several hosts observe a problem, the first host to detect it supplies the start event, and the last host
- * to see it resolved supplies the end event. What a host observed while it was cut off from all other hosts (an
- * {@link Isolation}) is left out.
+ * <p>Each host records the transitions of its own problem tracker. The first start and the first end of a problem are
+ * shown. The problems that a host saw while it was cut off from the others are left out.
  *
  * <p>A host's wall clock may be wrong, so the hosts also share a logical clock in milliseconds. An entry is
  * often written some seconds after its event. Each entry therefore has three times:
@@ -41,8 +39,13 @@ final class Timeline {
     /** A duration is shown only if the wall clocks and the logical clock agree on it within this tolerance. */
     private static final long CLOCK_TOLERANCE_MILLIS = 5_000;
 
+    /** The hosts notice the start and the end of a partition up to one poll apart. */
+    private static final long PARTITION_SLACK_MILLIS = 10_000;
+
+    private static final int MAX_OPEN_PROBLEMS = 40;
+
     private final List<LogEntry> entries;
-    private final List<Isolation> isolations;
+
     private final List<Item> items = new ArrayList<>();
 
     /** For each run (agent process), how far its wall clock had been stepped in total by its last entry. */
@@ -57,21 +60,17 @@ final class Timeline {
     /** The latest move shown for each virtual address, by event key. */
     private final Map<String, LogEntry> lastMoves = new HashMap<>();
 
-    /** The open problems by host and key. The value is the entry, of any host, that first reported the problem. */
-    private final Map<String, Map<String, LogEntry>> openProblems = new TreeMap<>();
+    /** The open problems, by key. */
+    private final Map<String, Occurrence> openProblems = new HashMap<>();
 
-    /**
-     * A service may go down in a general outage, and then keep waiting for the node with its data. Its clients have
-     * waited since the outage began, so this maps the start of such a wait to the start of that outage.
-     */
-    private final Map<LogEntry, LogEntry> outageStartByWait = new HashMap<>();
+    /** An event, and the log entry that reported it. {@code failover} is positive if the address had no holder. */
+    record Item(LogEntry source, Event event, Duration failover) {}
 
-    /** An event, the log entry that reported it, and how long clients were without service because of it. */
-    record Item(LogEntry source, Event event, Duration clientWait) {}
+    /** An open problem: the entry that first reported it, and the running agents that have reported it. */
+    private record Occurrence(LogEntry start, Set<String> observers) {}
 
     private Timeline(List<LogEntry> entries) {
         this.entries = entries;
-        this.isolations = Isolation.findAll(entries);
     }
 
     /** Builds the timeline from entries that are sorted by logical time. */
@@ -92,6 +91,22 @@ final class Timeline {
         return items.stream().map(Item::event).toList();
     }
 
+    /** Returns the events with which a host records the transitions of its tracker. */
+    List<LocalEvent> toEvents(String host, Problems problems) {
+        Set<String> open = openProblemsOn(host);
+        // Every service can have a problem, and these must not evict the moves and the repairs from the log.
+        Stream<Transition> starts = problems.transitions().stream()
+                .filter(Transition::isStart)
+                .limit(Math.max(0, MAX_OPEN_PROBLEMS - open.size()));
+        Stream<Transition> ends = problems.transitions().stream()
+                .filter(transition -> !transition.isStart()
+                        && open.contains(transition.problem().key()));
+        return Stream.concat(starts, ends)
+                .map(transition ->
+                        LocalEvent.of(transition, problems.report().presence().isMinority()))
+                .toList();
+    }
+
     /** Returns the items that were written after the given time on the logical clock of the event log. */
     List<Item> itemsAfter(long logicalTime) {
         return items.stream()
@@ -101,60 +116,59 @@ final class Timeline {
 
     /** Returns whether the agent of that host is known to have run. */
     boolean hasAgentRun(String host) {
-        return entries.stream()
-                .anyMatch(entry -> entry.host().equals(host) || entry.event().isAboutLossOf(host));
+        return entries.stream().anyMatch(entry -> entry.host().equals(host));
     }
 
-    /** Returns the start entries of the problems that are still open on a host, by key. */
-    Map<String, LogEntry> openProblemsOn(String host) {
-        return Collections.unmodifiableMap(openProblems.getOrDefault(host, Map.of()));
+    /** Returns the keys of the open problems that the running agent of a host has reported. */
+    private Set<String> openProblemsOn(String host) {
+        return openProblems.entrySet().stream()
+                .filter(open -> open.getValue().observers().contains(host))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
     }
 
     private void process(LogEntry entry) {
         switch (entry.event().phase()) {
-            case START -> processStart(entry);
+            case START, START_IN_MINORITY -> processStart(entry);
             case END -> processEnd(entry);
             case ONE_OFF, YIELD -> processOneOff(entry);
         }
     }
 
     /** Shows the entry, unless it is hidden. What the other entries reveal may complete its description. */
-    private void addItem(LogEntry entry, UnaryOperator<Description> complete, Duration clientWait) {
+    private void addItem(LogEntry entry, UnaryOperator<Description> complete, Duration failover) {
         LocalEvent event = entry.event();
         event.description()
                 .map(complete)
                 .ifPresent(description -> items.add(new Item(
                         entry,
                         new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), description),
-                        clientWait)));
+                        failover)));
     }
 
-    /** Returns the isolation of the entry's writer during which the event happened, if there was one. */
-    Optional<Isolation> isolationOf(LogEntry entry) {
-        return isolations.stream().filter(isolation -> isolation.covers(entry)).findFirst();
+    /** Returns whether the writer of the entry was cut off then: it ran, while it or a majority reported it as lost. */
+    private boolean wasCutOff(LogEntry entry) {
+        return wasLost(entry.host(), entry.eventTime() + PARTITION_SLACK_MILLIS)
+                || wasLost(entry.host(), entry.eventTime() - PARTITION_SLACK_MILLIS);
     }
 
-    /**
-     * Returns whether the entry only reflects that its writer was cut off. Such a host sees problems everywhere,
-     * takes the virtual address, and yields it on its return, all unnoticed by clients. Its other actions, and the
-     * record of the isolation itself, are real.
-     */
-    private boolean isArtifactOfIsolation(LogEntry entry) {
-        LocalEvent event = entry.event();
-        boolean mayBeCausedByIsolation = event.phase() == LocalEvent.Phase.START
-                || event.phase() == LocalEvent.Phase.YIELD
-                || event.isFailover();
-        return mayBeCausedByIsolation
-                && !Isolation.isAboutTotalContactLoss(entry)
-                && isolationOf(entry).isPresent();
+    private boolean wasLost(String host, long time) {
+        return entries.stream()
+                .filter(entry -> entry.eventTime() <= time)
+                .filter(entry -> entry.host().equals(host)
+                        ? entry.event().isAboutLossOf(host) || entry.event().kind() == Event.Kind.AGENT_STARTED
+                        : entry.event().isAboutLossOf(host)
+                                && entry.event().phase() != LocalEvent.Phase.START_IN_MINORITY)
+                .max(Comparator.comparingLong(LogEntry::eventTime))
+                .filter(latest -> latest.event().kind() == Event.Kind.HOST_LOST)
+                .isPresent();
     }
 
     private void processOneOff(LogEntry entry) {
-        if (isArtifactOfIsolation(entry)) {
-            return;
-        }
+
         LocalEvent event = entry.event();
         UnaryOperator<Description> complete = UnaryOperator.identity();
+        Duration failover = event.clientWait();
         switch (event.kind()) {
             case NOTICE -> {
                 boolean isFirstCopy = noticeKeys.add(event.key());
@@ -164,6 +178,9 @@ final class Timeline {
             }
             case AGENT_STOPPED -> runningAgents.remove(entry.host());
             case AGENT_STARTED -> {
+                // A new tracker knows nothing of the earlier problems, and will never report their end.
+                openProblems.values().forEach(open -> open.observers().remove(entry.host()));
+                openProblems.values().removeIf(open -> open.observers().isEmpty());
                 boolean wasStopped = runningAgents.add(entry.host());
                 if (!wasStopped) {
                     complete = text -> text.and("Its last run ended without a stop, as in a power loss or a crash.");
@@ -174,10 +191,15 @@ final class Timeline {
                     return;
                 }
                 lastMoves.put(event.key(), entry);
+                if (event.isFailover() && wasCutOff(entry)) {
+                    complete = text -> Description.of(
+                            text.subject(), entry.host() + " takes " + text.subject() + " while it is cut off");
+                    failover = Duration.ZERO;
+                }
             }
             default -> {}
         }
-        addItem(entry, complete, event.clientWait());
+        addItem(entry, complete, failover);
     }
 
     private boolean isOtherSideOfLastMove(LogEntry entry) {
@@ -189,101 +211,33 @@ final class Timeline {
     }
 
     private void processStart(LogEntry entry) {
-        // If another host has already reported the problem, this host shares that start entry.
-        LogEntry firstReport = findOpenOnReachableHosts(entry)
-                .filter(start -> !isArtifactOfIsolation(start) && !isArtifactOfIsolation(entry))
-                .findFirst()
-                .orElse(entry);
-        openProblems
-                .computeIfAbsent(entry.host(), _ -> new TreeMap<>())
-                .put(entry.event().key(), firstReport);
-        boolean isFirstReport = firstReport.equals(entry);
-        LogEntry outage = openProblemsOn(entry.host()).get(LocalEvent.SERVICE_OUTAGE_KEY);
-        if (outage != null && isFirstReport && entry.event().isAboutWaitForDataNode()) {
-            outageStartByWait.put(entry, outage);
+        LocalEvent event = entry.event();
+        if (event.phase() == LocalEvent.Phase.START_IN_MINORITY
+                && !event.isAboutLossOf(entry.host())
+                && wasCutOff(entry)) {
+            return;
         }
-        if (Isolation.isAboutTotalContactLoss(entry) && isolationOf(entry).isPresent()) {
-            // The writer could not know whether the others were down. Their entries have since shown that they ran.
-            addItem(
-                    entry,
-                    _ -> Description.of(entry.host(), entry.host() + " is cut off from the other hosts"),
-                    Duration.ZERO);
-        } else if (isFirstReport && !isArtifactOfIsolation(entry)) {
+        Occurrence open = openProblems.computeIfAbsent(event.key(), _ -> new Occurrence(entry, new HashSet<>()));
+        open.observers().add(entry.host());
+        if (open.start().equals(entry)) {
             addItem(entry, UnaryOperator.identity(), Duration.ZERO);
         }
     }
 
-    private void processEnd(LogEntry entry) {
-        LocalEvent event = entry.event();
-        LogEntry firstReport =
-                openProblems.computeIfAbsent(entry.host(), _ -> new TreeMap<>()).remove(event.key());
-        if (firstReport == null || isArtifactOfIsolation(firstReport)) {
+    /** Shows the end of a problem. Its start may come from a host with another wall clock. */
+    private void processEnd(LogEntry end) {
+        Occurrence open = openProblems.get(end.event().key());
+        if (open == null || !open.observers().contains(end.host())) {
             // No start is waiting for this end: it was evicted, closed by another host, or never shown.
             return;
         }
-        boolean stillOpenElsewhere = findOpenOnReachableHosts(entry).anyMatch(firstReport::equals);
-        if (stillOpenElsewhere) {
-            return;
-        }
-        // Close the problem on unreachable hosts too.
-        openProblems.values().forEach(problems -> problems.remove(event.key(), firstReport));
-        if (event.isHidden()) {
-            // If the loss of a host ends with a hidden event, that host was removed from the cluster. It will never
-            // report the end of its own problems, so drop them.
-            openProblems.keySet().removeIf(event::isAboutLossOf);
-        } else {
-            addEndWithDuration(outageStartByWait.getOrDefault(firstReport, firstReport), entry);
-        }
-    }
-
-    /** Shows the end of a problem. The two entries may come from hosts whose wall clocks differ. */
-    private void addEndWithDuration(LogEntry start, LogEntry end) {
-        Duration duration = Duration.between(wallTimeOf(start), wallTimeOf(end));
-        long logicalMillis = end.eventTime() - start.eventTime();
-        boolean clocksDisagree =
-                duration.isNegative() || Math.abs(logicalMillis - duration.toMillis()) > CLOCK_TOLERANCE_MILLIS;
-        if (clocksDisagree) {
-            addItem(end, UnaryOperator.identity(), Duration.ZERO);
-        } else if (endsOutage(end)) {
-            addItem(
-                    end,
-                    text -> text.and(
-                            "Clients of " + text.subject() + " waited up to " + TextFormat.duration(duration) + "."),
-                    duration);
-        } else {
-            boolean quotesProblem =
-                    end.event().kind() == Event.Kind.ERROR_OVER || end.event().kind() == Event.Kind.DONE;
-            addItem(
-                    end,
-                    text -> text.and(
-                            (quotesProblem ? "It lasted " : "That took ") + TextFormat.duration(duration) + "."),
-                    Duration.ZERO);
-        }
-    }
-
-    /** Returns whether clients had no service during the problem that this entry ends. */
-    private boolean endsOutage(LogEntry entry) {
-        if (Isolation.isAboutTotalContactLoss(entry)) {
-            // One isolated host is replaced by the others. If all were isolated, the network itself was down.
-            return isolationOf(entry).filter(Isolation::networkWide).isPresent();
-        }
-        return entry.event().kind() == Event.Kind.SERVICES_BACK
-                || entry.event().code().isOutage();
-    }
-
-    /**
-     * Returns the start entries of the same problem on all hosts that the entry's writer can reach. Unreachable
-     * hosts are ignored, because they cannot report when the problem ends.
-     */
-    private Stream<LogEntry> findOpenOnReachableHosts(LogEntry entry) {
-        Set<String> writerProblems = openProblemsOn(entry.host()).keySet();
-        boolean writerIsAlone = writerProblems.contains(LocalEvent.allHostsLostKey(entry.host()));
-        Predicate<String> isReachable =
-                host -> !writerIsAlone && !writerProblems.contains(LocalEvent.hostLostKey(host));
-        return openProblems.keySet().stream()
-                .filter(host -> host.equals(entry.host()) || isReachable.test(host))
-                .flatMap(host ->
-                        Stream.ofNullable(openProblemsOn(host).get(entry.event().key())));
+        openProblems.remove(end.event().key());
+        Duration duration = Duration.between(wallTimeOf(open.start()), wallTimeOf(end));
+        long logicalMillis = end.eventTime() - open.start().eventTime();
+        boolean clocksAgree =
+                duration.isPositive() && Math.abs(logicalMillis - duration.toMillis()) <= CLOCK_TOLERANCE_MILLIS;
+        String after = clocksAgree ? " after " + TextFormat.duration(duration) : "";
+        addItem(end, text -> Description.of(text.subject(), text.title() + after), Duration.ZERO);
     }
 
     /**

@@ -36,9 +36,12 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
                 // An expected problem must not fire the alert rule of its code.
                 .filter(finding -> finding.severity() == finding.code().severity())
                 .forEach(finding -> counts.merge(finding.code(), 1L, Long::sum));
-        Stream.Builder<Row> rows = Stream.builder();
-        counts.forEach((code, count) -> rows.add(
-                row(count, "code", code.label(), "severity", code.severity().label())));
-        return rows.build();
+        return counts.keySet().stream()
+                .map(code -> row(
+                        counts.get(code),
+                        "code",
+                        code.label(),
+                        "severity",
+                        code.severity().label()));
     }
 }

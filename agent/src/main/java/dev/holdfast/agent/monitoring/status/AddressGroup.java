@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 
 /**
  * A group of virtual addresses that fail over together, with the VRRP instances on all hosts that can hold them.
@@ -102,16 +103,19 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
                 .toList();
     }
 
-    /** Returns the BACKUPs with the highest priority, one of which takes over when the MASTER fails. */
+    /** Returns the BACKUPs of which one takes over when the MASTER fails. */
     List<Member> successors() {
-        int highest = membersIn(VrrpState.BACKUP).stream()
-                .mapToInt(Member::priority)
-                .max()
-                .orElse(0);
-        return membersIn(VrrpState.BACKUP).stream()
-                .filter(member -> member.priority() == highest)
+        return elect(membersIn(VrrpState.BACKUP), Member::priority).stream()
                 // An agent without a peer channel cannot know whether another BACKUP has a higher priority.
                 .filter(member -> !member.agent().lacksPeerChannel())
+                .toList();
+    }
+
+    /** Returns the candidates that win an election with the given priorities; several if these are equal. */
+    public static List<Member> elect(List<Member> candidates, ToIntFunction<Member> priority) {
+        int highest = candidates.stream().mapToInt(priority).max().orElse(0);
+        return candidates.stream()
+                .filter(member -> priority.applyAsInt(member) == highest)
                 .toList();
     }
 

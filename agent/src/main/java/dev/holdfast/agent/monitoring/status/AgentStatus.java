@@ -52,12 +52,6 @@ public record AgentStatus(
         PlannedWork plannedWork,
         ProcessCounters process,
         List<InstanceStatus> serviceRouters) {
-    /** Copies the collections. */
-    public AgentStatus {
-        instances = List.copyOf(instances);
-        strayRejects = Map.copyOf(strayRejects);
-        trackers = List.copyOf(trackers);
-    }
 
     /** Returns whether all interfaces that VRRP uses are down. */
     public boolean linkDown() {
@@ -78,12 +72,7 @@ public record AgentStatus(
      * @param warnings the warnings that {@code holdfast check} prints for the file
      * @param reloadError why the latest reload was rejected, or the first error in the file as it is on disk now
      */
-    public record Configuration(String file, List<ConfigWarning> warnings, Optional<String> reloadError) {
-        /** Copies the list. */
-        public Configuration {
-            warnings = List.copyOf(warnings);
-        }
-    }
+    public record Configuration(String file, List<ConfigWarning> warnings, Optional<String> reloadError) {}
 
     /**
      * One VRRP instance and its trackers.
@@ -91,12 +80,7 @@ public record AgentStatus(
      * @param vrrp the status from the VRRP engine
      * @param trackers the effect of each tracker on the instance, in the order of the configuration
      */
-    public record Instance(InstanceStatus vrrp, List<TrackerEffect> trackers) {
-        /** Copies the list. */
-        public Instance {
-            trackers = List.copyOf(trackers);
-        }
-    }
+    public record Instance(InstanceStatus vrrp, List<TrackerEffect> trackers) {}
 
     /**
      * The agent's own counters since its start.
@@ -117,10 +101,5 @@ public record AgentStatus(
 
             boolean httpOpen,
             Map<String, Long> httpRefusals,
-            List<String> failingTasks) {
-        /** Copies the map. */
-        public ProcessCounters {
-            httpRefusals = Map.copyOf(httpRefusals);
-        }
-    }
+            List<String> failingTasks) {}
 }

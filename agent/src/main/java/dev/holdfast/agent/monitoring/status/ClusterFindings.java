@@ -6,14 +6,11 @@ import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.address.ServiceAddress;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.finding.RootCauses;
 import dev.holdfast.swarm.core.peer.SettingKey;
-import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.vrrp.fsm.VrrpState;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -31,7 +28,7 @@ import java.util.stream.Collectors;
  * <li>Compare the reports, to find what no single host can detect, such as an unreachable host or two Swarm
  * leaders. {@link VrrpFindings} does the same for the virtual addresses.
  * <li>Add the {@link Finding}s that each host has reported itself.
- * <li>Nest effects under their root causes.
+ * <li>Leave it to {@link Triage} which of them are expected, and which follow from others.
  * </ol>
  */
 public final class ClusterFindings {
@@ -41,40 +38,34 @@ public final class ClusterFindings {
     /** Allows for the skew being measured in whole seconds, with a request that may take two seconds. */
     private static final long TOLERATED_SKEW_SECONDS = 5;
 
+    /** How long a host must be down before {@code forget} is offered. Most hosts are back by then. */
+    private static final Duration GONE_FOR_GOOD = Duration.ofHours(1);
+
     static final String END_MAINTENANCE = "Bring a host back into service: sudo holdfast maintenance off";
 
     /** The agents that should be running, whether they respond or not. */
     private final List<Agent> agents;
 
-    private final boolean lacksQuorum;
-    private final boolean cutOff;
+    private final Presence presence;
     private final Instant now;
     private final List<Finding> findings = new ArrayList<>();
 
-    private ClusterFindings(List<Agent> agents, boolean lacksQuorum, boolean cutOff, Instant now) {
-        this.agents = agents;
-        this.lacksQuorum = lacksQuorum;
-        this.cutOff = cutOff;
-        this.now = now;
+    private ClusterFindings(Presence presence) {
+        this.presence = presence;
+        this.now = presence.now();
+        this.agents = presence.agents().stream()
+                .filter(agent ->
+                        !agent.isUnreachableBecause(UnreachableReason.NOT_STARTED, UnreachableReason.MAINTENANCE))
+                .toList();
     }
 
     /** Returns one finding for each root cause, with its effects nested in it. */
-    static List<Finding> of(List<Agent> agents, Instant now) {
-        List<Agent> expectedToRun = agents.stream()
-                .filter(agent -> !agent.isUnreachableBecause(UnreachableReason.NOT_STARTED))
-                .filter(agent -> !agent.isUnreachableBecause(UnreachableReason.MAINTENANCE))
-                .toList();
-        ClusterFindings collector = new ClusterFindings(
-                expectedToRun, ClusterReport.lacksQuorum(agents), ClusterReport.isCutOff(agents), now);
+    static List<Finding> of(Presence presence) {
+        ClusterFindings collector = new ClusterFindings(presence);
         collector.compareHosts();
-        agents.forEach(collector::addReported);
-        if (agents.stream()
-                .anyMatch(agent ->
-                        agent.isInMaintenance() || agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK))) {
-            // An operator who takes a host out of service accepts that an address may have no standby host.
-            collector.findings.removeIf(finding -> finding.code() == FindingCode.NOBODY_TAKES_OVER);
-        }
-        return RootCauses.group(collector.findings);
+        collector.agents.forEach(collector::addReported);
+        collector.findings.addAll(QuorumFindings.of(presence));
+        return Triage.ofCluster(collector.findings, presence);
     }
 
     /** Adds the findings that an agent has reported, corrected with what the other reports show. */
@@ -86,87 +77,65 @@ public final class ClusterFindings {
                 .map(finding -> agent.self() ? finding.asLocal(agent.name()) : finding.asRemote(agent.name()))
                 .toList();
         for (Finding finding : reported) {
-            Finding corrected = switch (finding.code()) {
-                case SWARM_NO_LEADER -> narrowToHostIfLeaderExists(finding);
-                case NODE_DOWN, NETWORK_BROKEN -> withAgentName(finding, agent);
-                // Another witness would not help a host that is cut off.
-                case HEALING_BLOCKED ->
-                    cutOff && finding.subject().equals(Reason.WITNESS_SILENT.label())
-                            ? finding.withRemedy(List.of())
-                            : finding;
-                default -> finding;
-            };
-            // The subject is the host's name only if the finding was narrowed above: the Swarm itself has a leader.
-            boolean causedByMaintenance = agent.isInMaintenance()
-                    && corrected.code() == FindingCode.SWARM_NO_LEADER
-                    && corrected.subject().equals(agent.name());
-            if (!causedByMaintenance) {
-                findings.add(corrected);
-            }
+            findings.add(
+                    switch (finding.code()) {
+                        case SWARM_NO_LEADER -> QuorumFindings.explain(finding, presence);
+                        case NODE_DOWN, NETWORK_BROKEN -> withAgentName(finding, agent);
+                        default -> finding;
+                    });
         }
-    }
-
-    /** Turns "the Swarm has no leader" into a problem of the reporting host, if another host has a leader. */
-    private Finding narrowToHostIfLeaderExists(Finding noLeader) {
-        String host = noLeader.host().orElse("");
-        for (Agent agent : agents) {
-            boolean seesLeader = agent.freshSwarm(now)
-                    .flatMap(swarm -> swarm.membership().leader())
-                    .isPresent();
-            if (seesLeader) {
-                return noLeader.reworded(
-                        host,
-                        host + " has no contact with the Swarm's leader",
-                        Optional.of(agent.name() + " sees one."));
-            }
-        }
-        return cutOff
-                ? noLeader.reworded(
-                        Finding.SWARM, host + " has no contact with a leader of the Swarm", Optional.empty())
-                : noLeader;
     }
 
     /** Replaces the Swarm's name for a node with the name of its agent, so that the finding joins that host's others. */
     private Finding withAgentName(Finding finding, Agent reporter) {
-        return findAgentOfNode(finding.subject(), reporter)
+        return reporter.swarm().stream()
+                .flatMap(swarm -> swarm.membership().nodes().stream())
+                .filter(node -> node.hostname().equals(Optional.of(finding.subject())))
+                .flatMap(node -> agents.stream().filter(agent -> agent.hostsNode(node)))
+                .findFirst()
                 .map(agent -> finding.reworded(agent.name(), finding.title(), finding.detail()))
                 .orElse(finding);
-    }
-
-    private Optional<Agent> findAgentOfNode(String hostname, Agent reporter) {
-        Optional<Agent> byAddress = reporter.swarm().stream()
-                .flatMap(swarm -> swarm.membership().nodes().stream())
-                .filter(node -> node.hostname().equals(Optional.of(hostname)))
-                .flatMap(node -> node.address().stream())
-                .flatMap(address ->
-                        agents.stream().filter(agent -> agent.addresses().contains(address)))
-                .findFirst();
-        return byAddress.or(() ->
-                agents.stream().filter(agent -> agent.name().equals(hostname)).findFirst());
     }
 
     private void compareHosts() {
         for (Agent agent : agents) {
             checkClock(agent);
-            if (!agent.isResponding()) {
-                addUnreachable(agent);
-            }
         }
+        checkPresence();
         checkLeaders();
         checkAlerts();
         checkServicesInMaintenance();
         SettingKey.KNOWN.forEach(this::checkSetting);
-        findings.addAll(VrrpFindings.of(agents, now));
+        findings.addAll(VrrpFindings.of(agents, presence));
     }
 
     private void add(FindingCode code, String subject, String title, String detail, String remedy) {
         findings.add(new Finding(code, subject, Printable.shortLine(title), Printable.shortLine(detail), remedy));
     }
 
+    private void add(FindingCode code, String subject, String title, String detail) {
+        add(code, subject, title, detail, Advice.remedy(code));
+    }
+
+    private void checkPresence() {
+        String self = presence.self().name();
+        if (presence.isCutOff()) {
+            add(
+                    FindingCode.HOST_UNREACHABLE,
+                    self,
+                    self + " is cut off from the network",
+                    "It gets no answer from " + Presence.names(presence.lost()) + ", which may be well.",
+                    "Check the cable of " + self + ", the switch and the router.");
+        } else {
+            agents.stream().filter(agent -> !agent.isResponding()).forEach(this::addUnreachable);
+        }
+    }
+
     private void addUnreachable(Agent agent) {
         String host = agent.name();
         FindingCode code = FindingCode.HOST_UNREACHABLE;
         String firewall = "a firewall blocks the agents' port (usually 9652).";
+        Optional<String> signOfLife = presence.findSignOfLife(agent);
         if (agent.self()) {
             add(
                     code,
@@ -176,18 +145,16 @@ public final class ClusterFindings {
                     "sudo systemctl restart holdfast");
         } else if (agent.isUnreachableBecause(UnreachableReason.NOT_UNDERSTOOD)) {
             findings.add(notUnderstood(host));
-        } else if (!isMember(agent)) {
+        } else if (!agent.isMember()) {
             add(
                     FindingCode.HOST_NOT_JOINED,
                     host,
                     host + " has not joined",
-                    (isHeardAsMaster(agent)
+                    (presence.isHeardAsMaster(agent)
                                     ? "It is MASTER. It runs keepalived, or "
                                     : "It is down, Holdfast does not run there, or ")
-                            + firewall,
-                    "Install Holdfast on " + host
-                            + " and let it join. If it is gone for good, remove it from the Swarm and from the configuration.");
-        } else if (isExcused(agent)) {
+                            + firewall);
+        } else if (presence.isExcused(agent)) {
             findings.add(new Finding(
                             code,
                             host,
@@ -195,75 +162,49 @@ public final class ClusterFindings {
                             "Its agent was stopped, as in a reboot or an upgrade, or it has just joined.",
                             List.of())
                     .asNote());
-        } else if (agent.isUnreachableBecause(UnreachableReason.ONE_WAY)) {
+        } else if (agent.isUnreachableBecause(UnreachableReason.SLOW)) {
+            add(
+                    FindingCode.HOST_SLOW,
+                    host,
+                    host + " is slow",
+                    "Its heartbeats arrive, but its status comes too late.");
+        } else if (signOfLife.isPresent()) {
             add(
                     code,
                     host,
-                    agents.getFirst().name() + " can't reach " + host,
-                    "It reported a moment ago. So Holdfast has just stopped there, or " + firewall,
-                    "sudo holdfast doctor");
-        } else if (cutOff) {
-            add(
-                    code,
-                    host,
-                    agents.getFirst().name() + " is cut off from the network",
-                    "It gets no answer from " + TextFormat.joinWithAnd(silentMembers()) + ", which may be well.",
-                    checkCable(agents.getFirst()));
+                    presence.self().name() + " can't reach Holdfast on " + host,
+                    signOfLife.get() + " It is very busy or has just failed, Holdfast does not run there, or "
+                            + firewall,
+                    "sudo holdfast doctor   # on " + host);
         } else {
-            String cause = isHeardAsMaster(agent)
-                    ? "It was MASTER a moment ago. It has just failed, runs keepalived, or "
-                    : "It is off or cut off, Holdfast does not run there, or ";
-            add(code, host, host + " is down", cause + firewall, remedyForLostHosts());
+            add(
+                    code,
+                    host,
+                    host + " is down",
+                    "It is off or cut off, Holdfast does not run there, or " + firewall,
+                    remedyForDownHosts());
         }
     }
 
-    /** Returns the remedy for a host that is cut off. */
-    public static String checkCable(Agent agent) {
-        return "Check the cable of " + agent.name() + ", the switch and the router.";
-    }
-
-    /** Returns whether the host is away on purpose, and the quorum holds. Docker runs on while its agent is upgraded. */
-    private boolean isExcused(Agent agent) {
-        boolean allPlanned = agents.stream()
-                .allMatch(other -> other.isResponding() || other.isUnreachableBecause(UnreachableReason.EXPECTED_BACK));
-        boolean hasLeader = agents.stream()
-                .flatMap(other -> other.freshSwarm(now).stream())
-                .anyMatch(swarm -> swarm.is(SwarmState.HAS_LEADER));
-        return agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK)
-                && (!lacksQuorum || (allPlanned && hasLeader));
-    }
-
-    private List<String> silentMembers() {
-        return agents.stream()
-                .filter(other -> !other.isResponding() && isMember(other) && !isExcused(other))
-                .filter(other -> !other.isUnreachableBecause(UnreachableReason.NOT_UNDERSTOOD))
-                .map(Agent::name)
-                .sorted()
-                .toList();
-    }
-
-    private String remedyForLostHosts() {
-        List<String> lost = silentMembers();
-        boolean noneInService = agents.stream().filter(Agent::isResponding).allMatch(Agent::isInMaintenance);
-        return (noneInService ? END_MAINTENANCE + "\n" : "") + "Switch on " + TextFormat.joinWithAnd(lost)
+    private String remedyForDownHosts() {
+        List<Agent> goneForGood =
+                presence.down().stream().filter(this::hasBeenDownForLong).toList();
+        return (presence.reports().allMatch(HostReport::maintenance) ? END_MAINTENANCE + "\n" : "")
+                + "Switch on " + Presence.names(presence.down())
                 + ", or check the cable and that Holdfast runs there.\n"
-                + TextFormat.lines(lost, host -> "sudo holdfast forget " + host + "   # only if it is gone for good");
+                + TextFormat.lines(
+                        goneForGood,
+                        host -> "sudo holdfast forget " + host.name() + "   # only if it is gone for good");
     }
 
-    /**
-     * Returns whether the host has joined the cluster. Of any other host, only the name or only the address is
-     * known.
-     */
-    static boolean isMember(Agent agent) {
-        return agent.node().isPresent() && agent.address().isPresent();
-    }
-
-    private boolean isHeardAsMaster(Agent agent) {
-        return agents.getFirst().instances().stream()
-                // An instance in FAULT still remembers the last MASTER, which may be gone.
-                .filter(instance -> instance.state() != VrrpState.FAULT)
-                .flatMap(instance -> instance.master().stream())
-                .anyMatch(master -> agent.address().equals(Optional.of(master.address())));
+    /** A host that this agent has never heard has been down at least since the agent's instances last changed state. */
+    private boolean hasBeenDownForLong(Agent agent) {
+        return agent.answeredAt()
+                .or(() -> presence.self().instances().stream()
+                        .map(InstanceReport::since)
+                        .min(Instant::compareTo))
+                .filter(since -> !now.isBefore(since.plus(GONE_FOR_GOOD)))
+                .isPresent();
     }
 
     private void checkClock(Agent agent) {
@@ -273,7 +214,7 @@ public final class ClusterFindings {
                     + agents.getFirst().name() + " differ";
             String detail =
                     "That of " + agent.name() + " is " + Math.abs(skew) + " s " + (skew > 0 ? "ahead." : "behind.");
-            add(FindingCode.CLOCK_SKEW, agent.name(), title, detail, "sudo timedatectl set-ntp true   # on both hosts");
+            add(FindingCode.CLOCK_SKEW, agent.name(), title, detail);
         }
     }
 
@@ -285,14 +226,12 @@ public final class ClusterFindings {
                     FindingCode.ALERTS_MISSING,
                     "alerts",
                     "Alerts are not set on " + String.join(" and ", withoutAlerts),
-                    "No message would tell you of the loss of " + String.join(" and ", withAlerts) + ".",
-                    "Give all hosts a URL with sudo holdfast set alerts URL, or copy alerts.command into the file of each.");
+                    "No message would tell you of the loss of " + String.join(" and ", withAlerts) + ".");
         }
     }
 
     private List<String> findRespondingHosts(Predicate<HostReport> condition) {
-        return agents.stream()
-                .flatMap(agent -> agent.status().stream())
+        return presence.reports()
                 .filter(condition)
                 .map(HostReport::node)
                 .sorted()
@@ -388,11 +327,10 @@ public final class ClusterFindings {
     }
 
     static Finding notUnderstood(String host) {
-        return new Finding(
+        return Finding.of(
                 FindingCode.AGENT_NOT_UNDERSTOOD,
                 host,
                 "The agent on " + host + " runs, but its reports can't be read",
-                "If it is a manager, that may keep Holdfast from healing the Swarm.",
-                Advice.remedy(FindingCode.AGENT_NOT_UNDERSTOOD));
+                "If it is a manager, that may keep Holdfast from healing the Swarm.");
     }
 }

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
-import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -14,9 +13,9 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.StringJoiner;
 import java.util.stream.Stream;
 
 /**
@@ -97,10 +96,10 @@ public record ClusterReport(
             return new Agent(address, node, self, status, clockSkewSeconds, error, Optional.of(reason), answeredAt);
         }
 
-        /** Returns a copy with the name under which, and the time at which, the agent last responded. */
-        public Agent withLastAnswer(Optional<String> name, Instant time) {
+        /** Returns a copy with the time at which the agent was last heard. */
+        public Agent withLastAnswer(Instant time) {
             return new Agent(
-                    address, name, self, status, clockSkewSeconds, error, unreachableReason, Optional.of(time));
+                    address, node, self, status, clockSkewSeconds, error, unreachableReason, Optional.of(time));
         }
 
         /** Returns the agent's name for display, or its address if the name is unknown. */
@@ -112,8 +111,13 @@ public record ClusterReport(
             return status.isPresent();
         }
 
-        public boolean isUnreachableBecause(UnreachableReason reason) {
-            return unreachableReason.equals(Optional.of(reason));
+        public boolean isUnreachableBecause(UnreachableReason... anyOf) {
+            return unreachableReason.filter(List.of(anyOf)::contains).isPresent();
+        }
+
+        /** Returns whether another host has joined the cluster. Otherwise only its name or its address is known. */
+        boolean isMember() {
+            return node.isPresent() && address.isPresent();
         }
 
         public List<InstanceReport> instances() {
@@ -141,13 +145,10 @@ public record ClusterReport(
             return status.isPresent() && !status.get().peers().enabled();
         }
 
-        /** Returns whether the Swarm manager runs on this agent's host, judging by its address or its host name. */
-        public boolean hostsManager(SwarmMembership.ManagerStatus manager) {
-            boolean sameAddress = address.isPresent()
-                    && manager.endpoint()
-                            .filter(endpoint -> endpoint.startsWith(address.get() + ":"))
-                            .isPresent();
-            return sameAddress || manager.hostname().equals(Optional.of(name()));
+        /** Returns whether the Swarm node runs on this agent's host, judging by its address or its host name. */
+        public boolean hostsNode(SwarmMembership.Node swarmNode) {
+            return swarmNode.address().filter(addresses()::contains).isPresent()
+                    || swarmNode.hostname().equals(Optional.of(name()));
         }
 
         /** Returns whether an operator has taken the host out of service. */
@@ -174,6 +175,8 @@ public record ClusterReport(
         EXPECTED_BACK,
         /** The agent answers, but this version cannot read its status. */
         NOT_UNDERSTOOD,
+        /** The agent's heartbeats arrive, but its status comes too late. */
+        SLOW,
         /** This host cannot connect to the agent, but the agent's heartbeats still arrive. */
         ONE_WAY
     }
@@ -194,60 +197,20 @@ public record ClusterReport(
     public static ClusterReport of(List<Agent> agents, Instant now) {
         List<AddressHolder> holders =
                 AddressGroup.of(agents).stream().map(AddressHolder::of).toList();
-        return new ClusterReport(agents, ClusterFindings.of(agents, now), holders, /* complete= */ true, now);
+        return new ClusterReport(
+                agents, ClusterFindings.of(new Presence(agents, now)), holders, /* complete= */ true, now);
     }
 
-    /** Returns whether the silent hosts cost the Swarm its quorum. Docker itself takes up to 45 s to notice that. */
-    public static boolean lacksQuorum(List<Agent> agents) {
-        List<Agent> silent = agents.stream()
-                .filter(agent -> !agent.isResponding()
-                        && ClusterFindings.isMember(agent)
-                        && !agent.isUnreachableBecause(UnreachableReason.NOT_UNDERSTOOD)
-                        && !agent.isUnreachableBecause(UnreachableReason.NOT_STARTED))
-                .toList();
-        return agents.stream()
-                .flatMap(agent -> agent.swarm().stream())
-                .map(swarm -> swarm.membership().managers())
-                .anyMatch(managers -> {
-                    long remaining = managers.stream()
-                            .filter(manager -> silent.stream().noneMatch(agent -> agent.hostsManager(manager)))
-                            .count();
-                    return remaining > 0 && !new Quorum(managers.size(), (int) remaining).hasMajority();
-                });
+    public Presence presence() {
+        return new Presence(agents, at);
     }
 
-    /**
-     * Returns whether this host has evidence that it is itself disconnected: it is in the minority, and its link is
-     * down or no witness (a reference host such as the gateway) responds.
-     */
-    public static boolean isCutOff(List<Agent> agents) {
-        List<ForceStatus.WitnessStatus> witnesses = agents.stream()
-                .flatMap(agent -> agent.swarm().stream())
-                .flatMap(swarm -> swarm.force().witnesses().stream())
-                .toList();
-        boolean witnessesUnreachable =
-                !witnesses.isEmpty() && witnesses.stream().noneMatch(ForceStatus.WitnessStatus::answers);
-        boolean linkDown =
-                agents.getFirst().status().filter(HostReport::linkDown).isPresent();
-        return 2 * agents.stream().filter(Agent::isResponding).count() <= agents.size()
-                && (linkDown || witnessesUnreachable);
-    }
-
-    /** Returns the sorted names of the members that unexpectedly do not respond. */
-    public List<String> lostHosts() {
-        return lostHostFindings().map(Finding::subject).sorted().toList();
-    }
-
-    private Stream<Finding> lostHostFindings() {
-        return findings().filter(finding -> finding.code() == FindingCode.HOST_UNREACHABLE && finding.isError());
-    }
-
-    /** Returns one title for all {@link #lostHosts}, or empty if there is none. */
-    public Optional<String> lostHostsTitle() {
-        int lost = lostHosts().size();
-        return lost > 1 && !hasOneWayHost() && !isCutOff(agents)
-                ? Optional.of(lost + " of " + agents.size() + " hosts are down")
-                : lostHostFindings().findFirst().map(Finding::title);
+    /** Returns the title of a finding, or one title for all hosts that are down if it is about one of them. */
+    public String headline(Finding finding) {
+        List<String> down = presence().down().stream().map(Agent::name).toList();
+        return finding.code() == FindingCode.HOST_UNREACHABLE && down.size() > 1 && down.contains(finding.subject())
+                ? down.size() + " of " + agents.size() + " hosts are down"
+                : finding.title();
     }
 
     /** Returns whether a host is heard but can't be reached, which points to a firewall. */
@@ -255,51 +218,41 @@ public record ClusterReport(
         return agents.stream().anyMatch(agent -> agent.isUnreachableBecause(UnreachableReason.ONE_WAY));
     }
 
-    /** Returns the sentences with which the status and the page begin: what is down, and what to do. Empty without errors. */
+    /** Returns the sentences with which the status and the page begin: what is wrong, and what to do. Empty without errors. */
     @JsonProperty
     public Optional<String> summary() {
-        if (isCutOff(agents) && !lostHosts().isEmpty()) {
+        if (presence().isCutOff()) {
             // Its other findings say nothing about the hosts that it can't see.
-            return lostHostFindings()
-                    .findFirst()
-                    .map(finding -> finding.text() + " " + ClusterFindings.checkCable(agents.getFirst()));
+            return problems.stream().findFirst().map(cause -> cause.text() + " " + String.join(" ", cause.remedy()));
         }
-        List<String> others = problems.stream()
-                .flatMap(cause ->
-                        Stream.concat(Stream.of(cause), cause.effects().stream().filter(cause::leavesVisible)))
-                .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE)
+        List<String> sentences = new ArrayList<>(TextFormat.firstFew(problems.stream()
+                .flatMap(Finding::withVisibleEffects)
                 .filter(finding -> finding.isError() || finding.code() == FindingCode.REPAIR_RUNNING)
-                .map(finding -> finding.title() + ".")
-                .toList();
-        StringJoiner text = new StringJoiner(" ");
-        // A host that its clone hides is not down.
-        boolean hostsAreLost = problems.stream()
-                .filter(cause -> cause.code() != FindingCode.DUPLICATE_NAME)
-                .flatMap(Finding::flatten)
-                .anyMatch(lostHostFindings().toList()::contains);
-        lostHostsTitle().filter(_ -> hostsAreLost).ifPresent(title -> text.add(title + "."));
-        TextFormat.firstFew(others.stream()).forEach(text::add);
-        describeStoppedServices().ifPresent(text::add);
-        if (hostsAreLost && !hasOneWayHost() && agents.getFirst().isResponding()) {
-            text.add("Switch on " + TextFormat.joinWithAnd(lostHosts()) + ".");
+                .map(finding -> headline(finding) + ".")));
+        describeStoppedServices().ifPresent(sentences::add);
+        // A host that its clone hides is listed as an effect, and needs no switching on.
+        if (!presence().down().isEmpty()
+                && problems.stream().anyMatch(cause -> cause.code() == FindingCode.HOST_UNREACHABLE)) {
+            sentences.add("Switch on " + Presence.names(presence().down()) + ".");
         }
-        return Optional.of(text.toString()).filter(sentences -> !sentences.isEmpty());
+        return Optional.of(String.join(" ", sentences)).filter(text -> !text.isEmpty());
     }
 
     /** Names the services that were lost with the quorum. Without a leader, no finding can. */
     public Optional<String> describeStoppedServices() {
-        List<SwarmReport> views =
-                agents.stream().flatMap(agent -> agent.swarm().stream()).toList();
-        if (views.stream().anyMatch(swarm -> swarm.is(SwarmState.HAS_LEADER))) {
-            return Optional.empty();
-        }
-        return views.stream()
-                .filter(swarm -> swarm.is(SwarmState.NO_LEADER))
+        return presence()
+                .views()
+                .filter(swarm -> swarm.is(SwarmState.NO_LEADER) && !presence().hasLeader())
                 .flatMap(swarm -> swarm.services().stream())
                 .map(ServicesReport::missing)
                 .filter(names -> !names.isEmpty())
                 .findFirst()
                 .map(names -> Printable.shortLine("Not running: " + String.join(", ", names) + "."));
+    }
+
+    /** Returns whether any host has a finding with that code, be it a cause, an effect or a note. */
+    public boolean has(FindingCode code) {
+        return findings().anyMatch(finding -> finding.code() == code);
     }
 
     /** Returns all agents except the local one. */

@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.status;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
+import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -37,7 +38,7 @@ public final class ClusterStatusText {
                 .map(HostStatusText::formatServiceAddresses)
                 .orElse("");
         String swarm = selectSwarmSource(report.agents(), clock.instant())
-                .map(source -> formatSwarm(source, report.agents(), clock.instant()))
+                .map(source -> formatSwarm(source, report.presence()))
                 .orElse("");
         String problems =
                 verbose ? TextFormat.findings(report.problems()) : TextFormat.foldedFindings(report.problems());
@@ -53,7 +54,7 @@ public final class ClusterStatusText {
     private static String formatJoinHint(ClusterReport report) {
         Agent local = report.agents().getFirst();
         if (local.lacksPeerChannel()) {
-            return report.findings().anyMatch(finding -> finding.code() == FindingCode.NO_TOKEN)
+            return report.has(FindingCode.NO_TOKEN)
                     ? ""
                     : PeersStatus.NO_TOKEN_WARNING + ".\n" + PeersStatus.HOW_TO_JOIN.indent(4);
         }
@@ -105,11 +106,13 @@ public final class ClusterStatusText {
             }
             return "in maintenance; to end it, run there: sudo holdfast maintenance off";
         }
-        if (agent.isUnreachableBecause(ClusterReport.UnreachableReason.EXPECTED_BACK)) {
+        if (agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK)) {
             return "away, and expected back";
         }
-        if (agent.isUnreachableBecause(ClusterReport.UnreachableReason.NOT_STARTED)
-                || agent.isUnreachableBecause(ClusterReport.UnreachableReason.NOT_UNDERSTOOD)) {
+        if (agent.isUnreachableBecause(UnreachableReason.SLOW)) {
+            return "slow" + TextFormat.parenthesized(agent.error());
+        }
+        if (agent.isUnreachableBecause(UnreachableReason.NOT_STARTED, UnreachableReason.NOT_UNDERSTOOD)) {
             return agent.error().orElse("");
         }
         if (!agent.isResponding()) {
@@ -152,52 +155,28 @@ public final class ClusterStatusText {
         return !swarm.is(SwarmState.WORKER) && !namesStaleLeader;
     }
 
-    private static String formatSwarm(Agent source, List<Agent> agents, Instant now) {
+    private static String formatSwarm(Agent source, Presence presence) {
         SwarmReport swarm = source.swarm().orElseThrow();
-        String plan = formatPlan(source, swarm, now);
+
         if (swarm.membership().leader().isEmpty()) {
-            return "\nSwarm, as " + source.name() + " sees it: " + HealText.formatState(swarm) + "\n" + plan;
+            return "\nSwarm, as " + source.name() + " sees it: " + HealText.formatState(swarm)
+                    + "\n  more: holdfast status " + source.name() + "\n";
         }
-        return "\nSwarm: leader " + swarm.membership().leader().get() + "\n" + plan
-                + formatManagers(swarm, agents, now);
+        return "\nSwarm: leader " + swarm.membership().leader().get() + "\n" + formatManagers(swarm, presence);
     }
 
-    private static String formatPlan(Agent source, SwarmReport swarm, Instant now) {
-        if (swarm.forcePlan().isIdle()) {
-            return "";
-        }
-        String attribution = source.self() ? "" : ", says " + source.name();
-        return "  now" + attribution + ": " + swarm.forcePlan().explanation() + "\n  next" + attribution + ": "
-                + NextStepText.describe(swarm, source.status().flatMap(HostReport::repairs), now)
-                + "\n  more: holdfast status " + source.name() + "\n";
-    }
-
-    /** Returns how many managers may fail, or a caveat if Docker still lists a lost manager as reachable. */
-    private static String formatManagers(SwarmReport swarm, List<Agent> agents, Instant now) {
-        String lost = agents.stream()
-                .filter(agent -> isLost(agent, now) && isListedAsReachable(agent, swarm))
-                .map(Agent::name)
-                .collect(Collectors.joining(" and "));
-        if (lost.isEmpty()) {
-            return HealText.formatFaultTolerance(agents.stream().flatMap(agent -> agent.swarm().stream()));
-        }
-        return "  this may be out of date: there is no answer from " + lost
-                + ", and Docker needs up to 45 s to notice a lost manager\n";
-    }
-
-    private static boolean isLost(Agent agent, Instant now) {
-        if (!agent.isResponding()) {
-            // After a minute Docker would have noticed, so only the agent is missing.
-            return agent.answeredAt()
-                    .map(time -> time.until(now).toMinutes() < 1)
-                    .orElse(agent.unreachableReason().isEmpty());
-        }
-        return agent.swarm().filter(swarm -> swarm.is(SwarmState.DOCKER_DOWN)).isPresent();
-    }
-
-    private static boolean isListedAsReachable(Agent agent, SwarmReport swarm) {
-        return swarm.membership().managers().stream()
-                .filter(SwarmMembership.ManagerStatus::isReachable)
-                .anyMatch(agent::hostsManager);
+    /** Returns how many managers may fail, or a caveat if Docker still lists a host that is silent as reachable. */
+    private static String formatManagers(SwarmReport swarm, Presence presence) {
+        List<Agent> doubtful = presence.agents().stream()
+                .filter(agent -> presence.lost().contains(agent)
+                        || agent.swarm()
+                                .filter(own -> own.is(SwarmState.DOCKER_DOWN))
+                                .isPresent())
+                .filter(swarm.membership()::reaches)
+                .toList();
+        return doubtful.isEmpty()
+                ? HealText.formatFaultTolerance(presence.views())
+                : "  this may be out of date: there is no answer from " + Presence.names(doubtful)
+                        + ", and Docker needs up to 45 s to notice a lost manager\n";
     }
 }

@@ -1,13 +1,9 @@
 package dev.holdfast.agent.monitoring.status;
 
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
-
-import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.force.ForceAttempts;
 import dev.holdfast.swarm.core.force.ForceConditions;
-import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
@@ -26,7 +22,6 @@ import java.util.Optional;
  * @param conditions the preconditions of a force; listed only while this host is responsible for a leaderless
  *     Swarm
  * @param lastForce the latest force by Holdfast on this host, including those before a restart
- * @param foreignForce the latest force that was not run by Holdfast
  * @param forces the numbers of forces since the agent started, by result
  * @param witnesses the latest probe result of each witness
  */
@@ -34,7 +29,7 @@ public record ForceStatus(
         int attempts,
         List<ConditionStatus> conditions,
         Optional<LastForce> lastForce,
-        @JsonInclude(NON_ABSENT) Optional<ForeignForce> foreignForce,
+
         Map<Result, Long> forces,
         List<WitnessStatus> witnesses) {
 
@@ -78,7 +73,6 @@ public record ForceStatus(
                 ForceAttempts.countConsecutive(world),
                 conditions.stream().map(ConditionStatus::of).toList(),
                 lastForce,
-                world.persistentState().foreignForce(),
                 healer.countResults(Action.FORCE),
                 witnesses);
     }

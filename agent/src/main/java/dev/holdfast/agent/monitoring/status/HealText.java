@@ -8,7 +8,6 @@ import static dev.holdfast.agent.runtime.text.TextFormat.utc;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
@@ -32,16 +31,13 @@ final class HealText {
         text.append("Policy: " + swarm.policy().label() + "\n");
         text.append("Now: %s [%s]: %s\n"
                 .formatted(plan.plan().label().replace('-', ' '), plan.reasonLabel(), plan.explanation()));
-        text.append("Next: " + NextStepText.describe(swarm, report.repairs(), now) + "\n");
+        text.append(lineIfPresent("Until: ", plan.waitingUntil().map(TextFormat::utc)));
+        text.append(lineIfPresent("To do: ", swarm.remedy()));
 
-        swarm.diagnosis()
-                .ifPresent(diagnosis -> text.append(
-                        "Problem of its Swarm node [" + diagnosis.reason() + "]: " + diagnosis.text() + "\n"));
-        swarm.services().ifPresent(services -> text.append("Services: " + formatServices(services)));
+        text.append(lineIfPresent("Services: ", swarm.services().map(ServicesReport::text)));
         text.append(prefixIfPresent(
                 "A force needs all of this:\n", lines(swarm.force().conditions(), HealText::formatCondition)));
-        text.append(
-                "Forces: " + swarm.force().attempts() + " in a row; " + formatLastForces(swarm.force(), now) + "\n");
+        text.append("Forces: " + swarm.force().attempts() + " in a row; " + formatLastForce(swarm.force(), now) + "\n");
         text.append(lineIfPresent("Refused since the start: ", TextFormat.counts(swarm.refusals())));
 
         swarm.membership().leader().ifPresent(leader -> text.append("Leader: " + leader + "\n"));
@@ -96,25 +92,11 @@ final class HealText {
         return "  this may be out of date: Docker was last read " + formatAge(polledAt, now) + " ago\n";
     }
 
-    private static String formatServices(ServicesReport services) {
-        ServicesReport.Checks checks = services.checks();
-        List<String> faults = checks.faults().orElse(List.of());
-        String summary = services.text();
-        if (!faults.isEmpty()) {
-            summary = checks.failed() ? "some don't work" : "not known yet";
-        }
-        String repair =
-                checks.repair().map(plan -> "    repair: " + plan + "\n").orElse("");
-        return summary + "\n" + lines(faults, fault -> "    " + fault) + repair;
-    }
-
-    private static String formatLastForces(ForceStatus force, Instant now) {
-        StringJoiner text = new StringJoiner("; ").setEmptyValue("none on record");
-        force.lastForce()
-                .ifPresent(last -> text.add("the last one " + formatAge(last.at(), now) + " ago: "
-                        + last.result().label()));
-        force.foreignForce().ifPresent(foreign -> text.add(foreign.describe()));
-        return text.toString();
+    private static String formatLastForce(ForceStatus force, Instant now) {
+        return force.lastForce()
+                .map(last -> "the last one " + formatAge(last.at(), now) + " ago: "
+                        + last.result().label())
+                .orElse("none on record");
     }
 
     private static String formatCondition(ForceStatus.ConditionStatus condition) {

@@ -6,12 +6,10 @@ import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
-import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.world.KnownPeers;
-import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -29,6 +27,7 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -97,12 +96,8 @@ public final class HostFindings {
                 .filter(report -> !report.isUnderstood())
                 .forEach(report -> problems.add(ClusterFindings.notUnderstood(report.agent())));
 
-        TaskMap taskMap = status.healing()
-                .map(healing -> healing.round().world())
-                .filter(World::hasLeader)
-                .map(world -> world.persistentState().taskMap())
-                .orElse(TaskMap.EMPTY);
-        return status.plannedWork().applyTo(problems, taskMap).stream()
+        Optional<World> world = status.healing().map(healing -> healing.round().world());
+        return Triage.ofHost(problems, status.plannedWork(), world).stream()
                 .map(problem -> problem.asLocal(status.node()))
                 .sorted(Comparator.comparing(Finding::severity))
                 .toList();
@@ -114,37 +109,25 @@ public final class HostFindings {
                     FindingCode.HOOK_FAILED,
                     hook.subject(),
                     "A hook has failed on " + status.node(),
-                    "Seen: " + hook.text() + ".",
-                    "journalctl -u holdfast | grep hook");
+                    "Seen: " + hook.text() + ".");
         }
         status.alerts().failing().forEach((receiver, error) -> {
             String title = status.node() + " could not send its last message by " + receiver;
-            add(
-                    FindingCode.ALERTS_FAILING,
-                    receiver,
-                    title,
-                    "The reason: " + error + ".",
-                    Advice.remedy(FindingCode.ALERTS_FAILING));
+            add(FindingCode.ALERTS_FAILING, receiver, title, "The reason: " + error + ".");
         });
     }
 
     private void checkProcess(AgentStatus.ProcessCounters process) {
         for (String task : process.failingTasks()) {
             String title = "A part of Holdfast fails on " + status.node();
-            add(
-                    FindingCode.CHECK_FAILED,
-                    task,
-                    title,
-                    "It is the task " + task + ".",
-                    Advice.remedy(FindingCode.CHECK_FAILED));
+            add(FindingCode.CHECK_FAILED, task, title, "It is the task " + task + ".");
         }
         if (!process.httpOpen()) {
             add(
                     FindingCode.HTTP_CLOSED,
                     status.node(),
                     "The port for metrics and the page can't be opened on " + status.node(),
-                    "Another program may have it.",
-                    "sudo ss -ltnp   # look for the port of http.listen, usually 9651");
+                    "Another program may have it.");
         }
     }
 
@@ -152,13 +135,16 @@ public final class HostFindings {
         problems.add(new Finding(code, subject, title, detail, remedy));
     }
 
+    private void add(FindingCode code, String subject, String title, String detail) {
+        problems.add(Finding.of(code, subject, title, detail));
+    }
+
     private void addDuplicateName(String name, List<String> addresses) {
         add(
                 FindingCode.DUPLICATE_NAME,
                 name,
                 "The hosts at " + TextFormat.joinWithAnd(addresses) + " are both named " + name,
-                "They count as one. Usually a disk was cloned.",
-                "On the copy, stop Holdfast, change the host name and delete /var/lib/holdfast. Then let it join with --force.");
+                "They count as one. Usually a disk was cloned.");
     }
 
     private void checkAdvertSigning() {
@@ -170,8 +156,7 @@ public final class HostFindings {
                     FindingCode.ADVERTS_UNSIGNED,
                     "adverts",
                     "Adverts need no signature yet",
-                    "Any device on the network can take the address.",
-                    "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have run holdfast join");
+                    "Any device on the network can take the address.");
         }
     }
 
@@ -183,7 +168,7 @@ public final class HostFindings {
                 String address = conflict.address().toString();
                 String title = status.node() + " and another host both hold " + address;
                 String detail = "The two don't hear each other. The other has the MAC " + conflict.mac() + ".";
-                add(FindingCode.ADDRESS_CONFLICT, address, title, detail, Advice.remedy(FindingCode.ADDRESS_CONFLICT));
+                add(FindingCode.ADDRESS_CONFLICT, address, title, detail);
             }
         }
     }
@@ -209,8 +194,7 @@ public final class HostFindings {
                     FindingCode.CLOCK_SKEW,
                     vrrp.spec().name(),
                     title,
-                    "Seen: " + vrrp.clock().get() + ".",
-                    "sudo timedatectl set-ntp true   # on both hosts");
+                    "Seen: " + vrrp.clock().get() + ".");
         }
     }
 
@@ -223,7 +207,7 @@ public final class HostFindings {
                 .collect(Collectors.joining("; "));
         String title = status.node() + " can't hold " + summarize(vrrp.spec().addresses());
         String detail = "The reason: " + cause + TextFormat.parenthesized(details) + ".";
-        add(FindingCode.INSTANCE_FAULT, name, title, detail, Advice.remedy(FindingCode.INSTANCE_FAULT));
+        add(FindingCode.INSTANCE_FAULT, name, title, detail);
     }
 
     private void addNatProblem(InstanceSpec spec, RefusedSender sender) {

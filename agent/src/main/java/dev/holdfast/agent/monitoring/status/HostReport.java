@@ -51,14 +51,8 @@ public record HostReport(
         Optional<AgentStatus.ProcessCounters> process,
         @JsonUnwrapped Network network) {
 
-    /** The path of the configuration file in use, and the warnings of {@code holdfast check} for that file. */
-    public record Config(String file, List<String> warnings) {
-        static Config of(AgentStatus.Configuration configuration) {
-            return new Config(
-                    configuration.file(),
-                    configuration.warnings().stream().map(Object::toString).toList());
-        }
-    }
+    /** The configuration in use. Its serious warnings are findings, and {@code holdfast check} prints all. */
+    public record Config(String file) {}
 
     /**
      * The host's own addresses, excluding virtual ones.
@@ -74,7 +68,7 @@ public record HostReport(
                 status.node(),
                 status.version(),
                 RootCauses.group(HostFindings.of(status)),
-                Config.of(status.configuration()),
+                new Config(status.configuration().file()),
                 VrrpReport.of(status),
                 status.healing().map(SwarmReport::of),
                 status.healing().map(RepairReport::of),

@@ -106,13 +106,10 @@ public final class HostStatusText {
     private static String formatDetails(InstanceReport instance) {
         StringBuilder text = new StringBuilder("\n" + instance.name() + ", last change: " + instance.reason() + "\n");
         text.append(lines(instance.faults(), fault -> "  fault: " + fault));
-        for (InstanceReport.Conflict conflict : instance.vips().vipConflicts()) {
-            text.append("  vip conflict: %s is also held by %s; %s\n"
-                    .formatted(conflict.address(), conflict.mac(), conflict.advice()));
-        }
-        InstanceReport.Adverts adverts = instance.adverts();
-        adverts.clockDifference().ifPresent(skew -> text.append("  clocks differ: " + skew.text() + "\n"));
-        text.append(lineIfPresent("  adverts refused since the start, by reason: ", counts(adverts.rejected())));
+
+        text.append(lineIfPresent(
+                "  adverts refused since the start, by reason: ",
+                counts(instance.adverts().rejected())));
         for (InstanceReport.Tracker tracker : instance.trackers()) {
             text.append("  " + tracker.kind().label() + " " + tracker.name() + ": " + tracker.state()
                     + TextFormat.parenthesized(tracker.detail()) + "\n");

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.typesafe.config.Config;
-import dev.holdfast.agent.failover.notify.HookCounters;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.config.TrackerKind;
@@ -36,7 +35,6 @@ import javax.crypto.Mac;
  * @param master the current MASTER, if one is known
  * @param faults the conditions that keep the instance in the FAULT state
  * @param transitions how often each state has been entered
- * @param hooks the results of the notify hooks; omitted from a brief report
  */
 public record InstanceReport(
         String name,
@@ -50,8 +48,7 @@ public record InstanceReport(
         List<String> faults,
         @JsonUnwrapped Adverts adverts,
         Map<VrrpState, Long> transitions,
-        List<Tracker> trackers,
-        Optional<VrrpReport.HookRuns> hooks) {
+        List<Tracker> trackers) {
 
     /**
      * The configured protocol parameters.
@@ -116,26 +113,14 @@ public record InstanceReport(
     }
 
     /**
-     * Statistics and problems of the instance's advertisements.
+     * Statistics of the instance's advertisements.
      *
      * @param rejected the numbers of rejected packets, by reason
-     * @param refused the senders whose adverts are currently being rejected
      */
-    public record Adverts(
-            @JsonInclude(NON_ABSENT) Optional<Skew> clockDifference,
-            long advertsSent,
-            long advertsReceived,
-            Map<String, Long> rejected,
-            List<Sender> refused) {
+    public record Adverts(long advertsSent, long advertsReceived, Map<String, Long> rejected) {
+
         static Adverts of(InstanceStatus vrrp) {
-            Optional<Skew> skew = vrrp.clock()
-                    .map(clock -> new Skew(clock.host().toString(), clock.secondsAhead(), clock.toString()));
-            List<Sender> refused = vrrp.refused().stream()
-                    .map(sender ->
-                            new Sender(sender.host().toString(), sender.reason().label()))
-                    .toList();
-            return new Adverts(
-                    skew, vrrp.advertsSent(), vrrp.advertsReceived(), VrrpReport.byLabel(vrrp.rejected()), refused);
+            return new Adverts(vrrp.advertsSent(), vrrp.advertsReceived(), VrrpReport.byLabel(vrrp.rejected()));
         }
     }
 
@@ -153,17 +138,11 @@ public record InstanceReport(
     public record Master(String address, int priority) {}
 
     /** Another device, identified by its MAC address, that also holds one of the virtual addresses. */
-    public record Conflict(String address, String mac, Instant since, String advice) {
+    public record Conflict(String address, String mac, Instant since) {
         static Conflict of(VipConflict conflict) {
-            return new Conflict(conflict.address().toString(), conflict.mac(), conflict.since(), VipConflict.ADVICE);
+            return new Conflict(conflict.address().toString(), conflict.mac(), conflict.since());
         }
     }
-
-    /** A host whose clock differs from this host's, according to the timestamps in its signed adverts. */
-    public record Skew(String address, long secondsAhead, String text) {}
-
-    /** A host whose adverts are rejected, and the label of the reason. */
-    public record Sender(String address, String reason) {}
 
     /**
      * A health check and its effect on the instance.
@@ -193,11 +172,10 @@ public record InstanceReport(
         }
     }
 
-    static InstanceReport of(AgentStatus.Instance instance, HookCounters.Totals hooks) {
+    static InstanceReport of(AgentStatus.Instance instance) {
         InstanceStatus vrrp = instance.vrrp();
-        String name = vrrp.spec().name();
         return new InstanceReport(
-                name,
+                vrrp.spec().name(),
                 vrrp.state(),
                 vrrp.since(),
                 vrrp.reason().text(),
@@ -208,7 +186,6 @@ public record InstanceReport(
                 vrrp.faults(),
                 Adverts.of(vrrp),
                 vrrp.transitions(),
-                instance.trackers().stream().map(Tracker::of).toList(),
-                Optional.of(VrrpReport.HookRuns.of(hooks, name)));
+                instance.trackers().stream().map(Tracker::of).toList());
     }
 }

@@ -51,9 +51,4 @@ public record PlanKind(Type type, Optional<Action> action) {
     boolean runs(Action candidate) {
         return type == Type.ACT && action.equals(Optional.of(candidate));
     }
-
-    /** Returns whether only the policy {@code observe} keeps the healer from running the given action. */
-    boolean wouldRun(Action candidate) {
-        return type == Type.WOULD_ACT && action.equals(Optional.of(candidate));
-    }
 }

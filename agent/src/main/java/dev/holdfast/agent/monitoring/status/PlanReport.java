@@ -27,7 +27,7 @@ public record PlanReport(PlanKind plan, Optional<Reason> reason, String explanat
         return plan.type() == PlanKind.Type.NOTHING_TO_DO;
     }
 
-    public boolean hasReason(Reason candidate) {
+    boolean hasReason(Reason candidate) {
         return reason.equals(Optional.of(candidate));
     }
 

@@ -11,7 +11,6 @@ import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.core.finding.Advice;
@@ -40,8 +39,7 @@ public final class ReportCodec {
     private static final List<String> COUNTER_KEYS = List.of("advertsSent", "advertsReceived");
 
     /** The keys of a VRRP instance that a comparison of the hosts does not need. */
-    private static final List<String> DETAIL_KEYS =
-            List.of("reason", "family", "heldAddresses", "transitions", "hooks");
+    private static final List<String> DETAIL_KEYS = List.of("reason", "family", "heldAddresses", "transitions");
 
     private static final int MAX_PAGE_EVENTS = 200;
 
@@ -60,11 +58,9 @@ public final class ReportCodec {
         }
         truncateArray(status, "problems", ClusterFindings.MAX_PER_HOST);
         String advice = Advice.remedy(FindingCode.OTHER, name);
-        for (String field : List.of("remedy", "advice")) {
-            status.findParents(field).stream()
-                    .filter(parent -> !"".equals(parent.get(field).textValue()))
-                    .forEach(parent -> ((ObjectNode) parent).put(field, advice));
-        }
+        status.findParents("remedy").stream()
+                .filter(parent -> !"".equals(parent.get("remedy").textValue()))
+                .forEach(parent -> ((ObjectNode) parent).put("remedy", advice));
         return JsonCodec.read(status.put("node", name), HostReport.class);
     }
 
@@ -88,7 +84,7 @@ public final class ReportCodec {
      * Serializes the report with the latest events. Constantly changing values are omitted to avoid needless
      * updates.
      */
-    public static PageJson writeForPage(ClusterReport report, List<Event> history) {
+    public static PageJson writeForPage(ClusterReport report, List<? extends Record> history) {
         ObjectNode cluster = (ObjectNode) JsonCodec.toTree(report);
         cluster.set(
                 "history",

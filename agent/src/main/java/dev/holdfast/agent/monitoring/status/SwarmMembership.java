@@ -30,8 +30,8 @@ public record SwarmMembership(
         Optional<String> leader) {
     private static final int MAX_NODES = 100;
 
-    /** A node as {@code docker node inspect} identifies it. */
-    public record Node(String id, Optional<String> hostname, Optional<String> address) {}
+    /** A node as {@code docker node inspect} identifies it, and whether the leader gets its heartbeats. */
+    public record Node(String id, Optional<String> hostname, Optional<String> address, boolean ready) {}
 
     /** The serializable form of a {@link Manager}, with its Raft endpoint as {@code host:port}. */
     public record ManagerStatus(
@@ -58,6 +58,10 @@ public record SwarmMembership(
                     leader);
         }
 
+        Node toNode() {
+            return new Node(id, hostname, toManager().endpoint().map(Endpoint::host), isReachable());
+        }
+
         boolean isReachable() {
             return reachability.equals(Optional.of(Reachability.REACHABLE));
         }
@@ -67,7 +71,7 @@ public record SwarmMembership(
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
         List<Node> nodes = snapshot.map(SwarmSnapshot::nodes).orElse(List.of()).stream()
                 .limit(MAX_NODES)
-                .map(node -> new Node(node.id(), node.hostname(), node.hostAddress()))
+                .map(node -> new Node(node.id(), node.hostname(), node.hostAddress(), node.isReady()))
                 .toList();
         return new SwarmMembership(
                 snapshot.flatMap(SwarmSnapshot::nodeId),
@@ -83,19 +87,22 @@ public record SwarmMembership(
         return managers.stream().anyMatch(manager -> manager.leader() && nodeId.equals(Optional.of(manager.id())));
     }
 
+    /** Returns whether Docker lists the host as alive. Raft notices the loss of a manager before the heartbeats do. */
+    boolean reaches(ClusterReport.Agent host) {
+        return knownNodes()
+                .filter(host::hostsNode)
+                .findFirst()
+                .filter(Node::ready)
+                .isPresent();
+    }
+
     Quorum quorum() {
         long reachable = managers.stream().filter(ManagerStatus::isReachable).count();
         return new Quorum(managers.size(), (int) reachable);
     }
 
-    /** Returns the nodes. Docker lists none without a leader, and then only the managers are known. */
+    /** Returns the managers, and then all nodes: Docker lists no nodes without a leader, and the list is truncated. */
     public Stream<Node> knownNodes() {
-        return nodes.isEmpty()
-                ? managers.stream()
-                        .map(manager -> new Node(
-                                manager.id(),
-                                manager.hostname(),
-                                manager.toManager().endpoint().map(Endpoint::host)))
-                : nodes.stream();
+        return Stream.concat(managers.stream().map(ManagerStatus::toNode), nodes.stream());
     }
 }

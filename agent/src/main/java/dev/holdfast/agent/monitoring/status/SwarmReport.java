@@ -10,8 +10,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.data.Outage;
-import dev.holdfast.swarm.core.force.Diagnosis;
-import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
@@ -32,7 +31,6 @@ import java.util.stream.Collectors;
  * @param master whether the host is a VRRP MASTER, and so responsible for healing
  * @param forcePlan the current decision on whether to force
  * @param services the state of the services, if this host can assess it
- * @param diagnosis a defect of this host's own Swarm node, if there is one
  * @param refusals how often the healer has refused to act since the agent started, by the label of the reason
  */
 public record SwarmReport(
@@ -43,7 +41,7 @@ public record SwarmReport(
         @JsonUnwrapped PlanReport forcePlan,
         @JsonUnwrapped ForceStatus force,
         @JsonInclude(NON_ABSENT) Optional<ServicesReport> services,
-        @JsonInclude(NON_ABSENT) Optional<NodeDiagnosis> diagnosis,
+
         Map<String, Long> refusals,
         @JsonUnwrapped SwarmMembership membership) {
 
@@ -74,20 +72,12 @@ public record SwarmReport(
         }
     }
 
-    /** A defect such as an expired certificate: the label of its reason, and a description. */
-    public record NodeDiagnosis(String reason, String text) {
-        static NodeDiagnosis of(Diagnosis diagnosis) {
-            return new NodeDiagnosis(diagnosis.reason().label(), diagnosis.text());
-        }
-    }
-
     static SwarmReport of(HealerStatus healer) {
         World world = healer.round().world();
         Plan forcePlan = healer.round().plan(Rules.FORCE);
         boolean responsibleForLostQuorum =
                 world.docker().is(SwarmState.NO_LEADER) && forcePlan.reason() != Reason.NOT_MASTER;
-        Optional<ServicesReport> services = ServiceHealth.of(world)
-                .map(health -> ServicesReport.of(health, healer.round().plan(Rules.RECOVER)));
+        Optional<ServicesReport> services = ServiceHealth.of(world).map(ServicesReport::of);
         if (services.isEmpty() && responsibleForLostQuorum) {
             services = Optional.of(
                     ServicesReport.of(Outage.of(world, world.docker().leaderSeenAt())));
@@ -101,7 +91,6 @@ public record SwarmReport(
                 PlanReport.of(forcePlan),
                 ForceStatus.of(healer, responsibleForLostQuorum),
                 services,
-                Diagnosis.find(world).map(NodeDiagnosis::of),
                 refusals.keySet().stream().collect(Collectors.toMap(Reason::label, refusals::get)),
                 SwarmMembership.of(world));
     }
@@ -109,6 +98,14 @@ public record SwarmReport(
     /** Returns whether it falls to this host to heal: as MASTER, or because a MASTER has asked it to. */
     public boolean isResponsible() {
         return master || !force.conditions().isEmpty();
+    }
+
+    /** Returns whether the latest poll found a manager, with or without a leader. */
+    public boolean isManager() {
+        return is(SwarmState.HAS_LEADER)
+                || is(SwarmState.NO_LEADER)
+                || is(SwarmState.ELECTING)
+                || is(SwarmState.STARTING);
     }
 
     /** Returns whether the latest poll found the given state. */
@@ -123,12 +120,14 @@ public record SwarmReport(
                 .isPresent();
     }
 
-    /**
-     * Returns whether the policy allows repairs, and the host is forcing or is only waiting for the configured hold
-     * time or for fresh data.
-     */
-    public boolean isAboutToForce() {
-        boolean waitsBriefly = forcePlan.hasReason(Reason.HOLD) || forcePlan.hasReason(Reason.STALE_EVIDENCE);
-        return policy.repairsAutomatically() && (forcePlan.plan().runs(Action.FORCE) || waitsBriefly);
+    /** Returns whether the healer only waits for the configured hold time or for fresh data, before it decides. */
+    public boolean isUndecided() {
+        return forcePlan.hasReason(Reason.HOLD) || forcePlan.hasReason(Reason.STALE_EVIDENCE);
+    }
+
+    /** Returns what the operator can do on that host about its decision not to force, if anything. */
+    Optional<String> remedy() {
+        boolean onlyObserves = is(SwarmState.NO_LEADER) && !policy.repairsAutomatically();
+        return (onlyObserves ? Optional.of(Reason.POLICY_OBSERVE) : forcePlan.reason()).flatMap(Advice::remedy);
     }
 }

@@ -45,6 +45,7 @@ final class VrrpFindings {
             Map.entry("intervals (ms)", InstanceReport.Config::advertIntervalMillis));
 
     private final List<Agent> agents;
+    private final Presence presence;
     private final Instant now;
     private final long unreachableCount;
     private final Map<Template, List<String>> addressesByProblem = new LinkedHashMap<>();
@@ -61,16 +62,17 @@ final class VrrpFindings {
         }
     }
 
-    private VrrpFindings(List<Agent> agents, Instant now) {
+    private VrrpFindings(List<Agent> agents, Presence presence) {
         this.agents = agents;
-        this.now = now;
+        this.presence = presence;
+        this.now = presence.now();
         this.unreachableCount =
                 agents.stream().filter(agent -> !agent.isResponding()).count();
     }
 
     /** Returns the problems of the virtual addresses. The first agent must be this host. */
-    static List<Finding> of(List<Agent> agents, Instant now) {
-        return new VrrpFindings(agents, now).collect();
+    static List<Finding> of(List<Agent> agents, Presence presence) {
+        return new VrrpFindings(agents, presence).collect();
     }
 
     private List<Finding> collect() {
@@ -119,7 +121,7 @@ final class VrrpFindings {
         Duration settleTime = heardAll ? SETTLE_TIME : KnownPeers.FIRST_CONTACT_TIMEOUT;
         boolean settled = group.members().stream()
                 .noneMatch(member -> now.isBefore(member.since().plus(settleTime)));
-        boolean otherHostsUnknown = agents.getFirst().lacksPeerChannel() || ClusterReport.isCutOff(agents);
+        boolean otherHostsUnknown = agents.getFirst().lacksPeerChannel() || presence.isCutOff();
         if (hasMaster || !settled || otherHostsUnknown) {
             return;
         }
@@ -134,8 +136,8 @@ final class VrrpFindings {
         // A host whose heartbeats still arrive may be a working BACKUP, although its report is missing.
         boolean mayHaveSuccessor = !group.successors().isEmpty()
                 || agents.stream()
-                        .anyMatch(agent -> agent.isUnreachableBecause(UnreachableReason.ONE_WAY)
-                                || agent.isUnreachableBecause(UnreachableReason.NOT_UNDERSTOOD));
+                        .anyMatch(agent -> agent.isUnreachableBecause(
+                                UnreachableReason.SLOW, UnreachableReason.ONE_WAY, UnreachableReason.NOT_UNDERSTOOD));
         if (group.membersIn(VrrpState.MASTER).size() == 1 && agents.size() > 1 && !mayHaveSuccessor) {
             add(
                     FindingCode.NOBODY_TAKES_OVER,

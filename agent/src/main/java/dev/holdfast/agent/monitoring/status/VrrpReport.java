@@ -1,9 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.agent.failover.notify.HookCounters;
-import dev.holdfast.agent.failover.notify.NotifyEvent;
 import dev.holdfast.swarm.core.address.ServiceAddress;
-import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Instant;
@@ -29,29 +26,13 @@ public record VrrpReport(
         Map<String, Map<String, Long>> strayRejects) {
 
     /** A group of instances, named in {@code members}, that change their state together. */
-    public record SyncGroup(String name, VrrpState state, Instant since, List<String> members, HookRuns hooks) {
-        static SyncGroup of(GroupStatus group, HookCounters.Totals totals) {
-            HookRuns hooks = HookRuns.of(totals, NotifyEvent.groupSubject(group.name()));
-            return new SyncGroup(group.name(), group.state(), group.since(), group.members(), hooks);
-        }
-    }
-
-    /** The results of the notify hooks of one instance or sync group since the agent started. */
-    public record HookRuns(long succeeded, long failed, long dropped) {
-        static HookRuns of(HookCounters.Totals totals, String subject) {
-            return new HookRuns(
-                    totals.succeeded().getOrDefault(subject, 0L),
-                    totals.failed().getOrDefault(subject, 0L),
-                    totals.dropped().getOrDefault(subject, 0L));
-        }
-    }
+    public record SyncGroup(String name, VrrpState state, Instant since, List<String> members) {}
 
     static VrrpReport of(AgentStatus status) {
-        List<InstanceReport> instances = status.instances().stream()
-                .map(instance -> InstanceReport.of(instance, status.hooks()))
-                .toList();
+        List<InstanceReport> instances =
+                status.instances().stream().map(InstanceReport::of).toList();
         List<SyncGroup> groups = status.vrrp().groups().stream()
-                .map(group -> SyncGroup.of(group, status.hooks()))
+                .map(group -> new SyncGroup(group.name(), group.state(), group.since(), group.members()))
                 .toList();
         Map<String, Map<String, Long>> strayRejects = new HashMap<>();
         status.strayRejects().forEach((interfaceName, counts) -> strayRejects.put(interfaceName, byLabel(counts)));

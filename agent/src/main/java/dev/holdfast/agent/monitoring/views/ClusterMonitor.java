@@ -1,23 +1,31 @@
 package dev.holdfast.agent.monitoring.views;
 
-import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
+import dev.holdfast.agent.monitoring.problems.ProblemTracker;
+import dev.holdfast.agent.monitoring.problems.Problems;
+import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.host.HealClock;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
- * Polls the status of this host and of the cluster every few seconds, and passes the problems to the log, the
- * history and the alerts.
+ * Polls the status of this host and of the cluster every few seconds, feeds the
+ * {@link ProblemTracker}, and passes its result to the log, the history and the alerts.
  */
 public final class ClusterMonitor {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterMonitor.class);
+
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
     /** The poll interval under heavy VRRP load, when garbage collection could delay advertisements. */
@@ -29,12 +37,10 @@ public final class ClusterMonitor {
     private final StatusService statusService;
     private final HistoryRecorder history;
     private final Alerts alerts;
-    private final FindingLog log = new FindingLog();
+    private final ProblemTracker tracker = new ProblemTracker();
 
-    // The host job writes this field, and the cluster job reads it.
-
-    /** Whether all hosts are reporting and there are no errors. */
-    private volatile boolean healthy;
+    /** Whether no problem is about to start or to end. */
+    private boolean stable;
 
     public ClusterMonitor(StatusService statusService, HistoryRecorder history, Alerts alerts) {
         this.statusService = statusService;
@@ -43,33 +49,33 @@ public final class ClusterMonitor {
     }
 
     /**
-     * Schedules the two polls separately, so that an unresponsive peer never delays this host's history.
+     * Schedules the poll.
      *
      * @param busy whether the VRRP engine is under heavy load
      */
     public void start(Scheduler scheduler, BooleanSupplier busy) {
         Supplier<Duration> interval = () -> busy.getAsBoolean() ? BUSY_POLL_INTERVAL : POLL_INTERVAL;
-        scheduler.every("host-monitor", interval, () -> statusService.snapshot().ifPresent(this::checkHost));
-        scheduler.every("cluster-monitor", interval, this::checkCluster);
+        scheduler.every(
+                "cluster-monitor", interval, () -> statusService.snapshot().ifPresent(this::poll));
     }
 
-    private void checkHost(AgentStatus status) {
-        List<PeersStatus.Peer> members = status.peers().agents().stream()
-                .filter(peer -> peer.name().isPresent() && !peer.name().get().equals(status.node()))
-                .toList();
-        List<Finding> findings = log.update(
-                HostFindings.of(status), statusService.crossHostFindings().orElse(List.of()));
-        healthy = members.stream().allMatch(ClusterStatusCollector::isReporting)
-                && findings.stream().noneMatch(Finding::isError);
-        history.submitSnapshot(
-                members.stream().flatMap(peer -> peer.name().stream()).toList(),
-                status.healing().map(HealerStatus::round),
-                findings,
-                status.linkDown());
+    private void poll(AgentStatus status) {
+        history.recordRepairs(status.healing().map(healing -> healing.round().world()));
+        boolean healthy = status.peers().agents().stream()
+                        .filter(peer -> peer.name().isPresent())
+                        .allMatch(PeersStatus.Peer::isReporting)
+                && HostFindings.of(status).stream().noneMatch(Finding::isError);
+        Duration maxAge = healthy && stable && alerts.isIdle() ? MAX_AGE_WHILE_HEALTHY : StatusService.MAX_FRESH_AGE;
+        statusService.clusterReport(maxAge).ifPresent(this::track);
     }
 
-    private void checkCluster() {
-        Duration maxAge = healthy && alerts.isIdle() ? MAX_AGE_WHILE_HEALTHY : StatusService.MAX_FRESH_AGE;
-        statusService.clusterReport(maxAge).ifPresent(alerts::update);
+    private void track(ClusterReport report) {
+        Problems problems = tracker.update(report, HealClock.system().timestamp());
+        stable = problems.isStable();
+        for (Transition transition : problems.transitions()) {
+            LOG.atLevel(transition.isStart() ? Level.WARN : Level.INFO).log("{}", transition.logLine());
+        }
+        history.recordTransitions(problems);
+        alerts.update(problems);
     }
 }

@@ -4,13 +4,14 @@ import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.PlannedWork;
+import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
@@ -29,9 +30,6 @@ public final class ClusterStatusCollector {
     private static final int MAX_INSTANCES_FOR_FULL_STATUS = 300;
 
     private static final int MAX_HOSTS_FOR_FULL_STATUS = 12;
-
-    /** A running agent sends a heartbeat report every second. */
-    private static final long ALIVE_WITHIN_SECONDS = 1;
 
     private final BiFunction<String, PeerRequest, PeerReply> channel;
     private final Predicate<String> hasRun;
@@ -52,29 +50,24 @@ public final class ClusterStatusCollector {
      *
      * @param instances the number of VRRP instances on this host, as an estimate for each peer
      */
-    List<Agent> collect(int instances, List<PeersStatus.Peer> peers) {
+    List<Agent> collect(int instances, List<PeersStatus.Peer> peers, PlannedWork planned) {
         boolean brief =
                 peers.size() > MAX_HOSTS_FOR_FULL_STATUS || peers.size() * instances > MAX_INSTANCES_FOR_FULL_STATUS;
         PeerRequest request = new PeerRequest.Status(brief);
         return peers.stream()
-                .gather(Gatherers.mapConcurrent(peers.size() + 1, peer -> requestStatus(peer, request)))
+                .gather(Gatherers.mapConcurrent(peers.size() + 1, peer -> requestStatus(peer, request, planned)))
                 .toList();
     }
 
-    /** Returns whether the peer's heartbeat reports are still arriving. */
-    static boolean isReporting(PeersStatus.Peer peer) {
-        return peer.hasReportedWithin(ALIVE_WITHIN_SECONDS);
-    }
-
-    private Agent requestStatus(PeersStatus.Peer peer, PeerRequest request) {
+    private Agent requestStatus(PeersStatus.Peer peer, PeerRequest request, PlannedWork planned) {
         if (!peer.connected() || peer.name().isEmpty()) {
-            return unreachable(peer, peer.connectionError().orElse("not connected yet"));
+            return unreachable(peer, peer.connectionError().orElse("not connected yet"), planned);
         }
         String name = peer.name().get();
         PeerReply reply = channel.apply(name, request);
         if (!(reply instanceof PeerReply.Status(PeerReply.Document document, long peerEpochSecond))) {
             return unreachable(
-                    peer, reply instanceof PeerReply.NoAnswer(String error) ? error : reply.describeFailure());
+                    peer, reply instanceof PeerReply.NoAnswer(String error) ? error : reply.describeFailure(), planned);
         }
         long skewSeconds =
                 Math.clamp(peerEpochSecond - Instant.now().getEpochSecond(), -Integer.MAX_VALUE, Integer.MAX_VALUE);
@@ -86,20 +79,12 @@ public final class ClusterStatusCollector {
         }
     }
 
-    private Agent unreachable(PeersStatus.Peer peer, String error) {
+    private Agent unreachable(PeersStatus.Peer peer, String error, PlannedWork planned) {
         if (hasJoinedButNeverRun(peer)) {
             return Agent.unreachable(peer.host(), peer.name(), "it has joined, but has not been heard yet")
                     .withUnreachableReason(UnreachableReason.NOT_STARTED);
         }
-        Agent agent = Agent.unreachable(peer.host(), peer.name(), error);
-        // The peer's heartbeats arrive over its own connection, but this host cannot connect to the peer.
-        if (isReporting(peer) && !peer.connected()) {
-            return agent.withUnreachableReason(UnreachableReason.ONE_WAY);
-        }
-        Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-        return peer.heardSecondsAgo()
-                .map(age -> agent.withLastAnswer(peer.name(), now.minusSeconds(age)))
-                .orElse(agent);
+        return Presence.withoutReport(peer, error, planned, Instant.now());
     }
 
     private boolean hasJoinedButNeverRun(PeersStatus.Peer peer) {

@@ -110,16 +110,13 @@ public final class StatusService implements StatusSource {
             return Optional.empty();
         }
         ClusterReport.Agent local = ClusterReport.Agent.local(Optional.of(toReport(status.get())));
-        List<ClusterReport.Agent> peers = pollPeers(status.get());
+        List<ClusterReport.Agent> peers = collector.collect(
+                status.get().instances().size(),
+                expectedPeers(status.get()),
+                status.get().plannedWork());
         List<ClusterReport.Agent> agents =
                 Stream.concat(Stream.of(local), peers.stream()).toList();
         return Optional.of(ClusterReport.of(agents, Instant.now()));
-    }
-
-    private List<ClusterReport.Agent> pollPeers(AgentStatus status) {
-        return collector.collect(status.instances().size(), expectedPeers(status)).stream()
-                .map(status.plannedWork()::applyTo)
-                .toList();
     }
 
     /**

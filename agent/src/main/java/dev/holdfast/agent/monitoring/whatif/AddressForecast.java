@@ -10,7 +10,6 @@ import dev.holdfast.vrrp.fsm.TimerMath;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.RiseFall;
 import dev.holdfast.vrrp.wire.VrrpVersion;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -99,10 +98,8 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
 
     private static AddressForecast failover(AddressGroup group, List<Member> candidates, SimulatedLoss loss) {
         Member next = candidates.getFirst();
-        String tiedHosts = candidates.stream()
-                .filter(member -> priorityAfterLoss(member, loss) == priorityAfterLoss(next, loss))
-                .map(Member::host)
-                .collect(Collectors.joining(" or "));
+        String tiedHosts = candidates.stream().map(Member::host).collect(Collectors.joining(" or "));
+
         long millis = masterDownMillis(next, priorityAfterLoss(next, loss), group);
         double secondsRoundedUp = Math.ceil(millis / 100.0) / 10;
         String text = String.format(
@@ -110,21 +107,23 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         return new AddressForecast(group.addresses(), List.of(next.host()), millis, text);
     }
 
-    /** Returns the members that would try to become MASTER, highest priority first. */
+    /** Returns the members that would win the election, if there is one. */
     private static List<Member> findCandidates(List<Member> eligible, SimulatedLoss loss) {
         Optional<Member> master = eligible.stream()
                 .filter(member -> member.instance().state() == VrrpState.MASTER)
                 .findFirst();
-        return eligible.stream()
+        List<Member> candidates = eligible.stream()
                 .filter(member -> master.isEmpty() || preempts(member, master.get(), loss))
-                .sorted(Comparator.comparingInt(member -> -priorityAfterLoss(member, loss)))
                 .toList();
+        return AddressGroup.elect(candidates, member -> priorityAfterLoss(member, loss));
     }
 
     private static Optional<String> findHostThatRecovers(AddressGroup group, SimulatedLoss loss) {
-        return group.members().stream()
+        List<Member> candidates = group.members().stream()
                 .filter(member -> recoversWithoutLeader(member, loss))
-                .max(Comparator.comparingInt(member -> priorityAfterLoss(member, loss)))
+                .toList();
+        return AddressGroup.elect(candidates, member -> priorityAfterLoss(member, loss)).stream()
+                .findFirst()
                 .map(Member::host);
     }
 

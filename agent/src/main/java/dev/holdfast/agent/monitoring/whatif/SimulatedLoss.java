@@ -3,7 +3,6 @@ package dev.holdfast.agent.monitoring.whatif;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.ForceStatus;
 import dev.holdfast.agent.monitoring.status.SwarmMembership;
-import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
@@ -95,9 +94,9 @@ final class SimulatedLoss {
      * Converts this loss to the input of the healer's forecast. {@code masters} are the VRRP MASTERs after the loss.
      */
     HypotheticalLoss toLoss(ClusterReport cluster, Set<String> masters) {
-        List<SwarmMembership.Node> nodes = cluster.agents().stream()
-                .flatMap(agent -> agent.swarm().stream())
-                .flatMap(SimulatedLoss::nodes)
+        List<SwarmMembership.Node> nodes = cluster.presence()
+                .views()
+                .flatMap(swarm -> swarm.membership().knownNodes())
                 .toList();
         return new HypotheticalLoss(
                 filterLost(nodes.stream().map(SwarmMembership.Node::id)),
@@ -115,19 +114,8 @@ final class SimulatedLoss {
         return candidates.filter(this::isLost).collect(Collectors.toSet());
     }
 
-    /** Returns the nodes and the managers of a report. The list of nodes is truncated, so it may lack a manager. */
-    private static Stream<SwarmMembership.Node> nodes(SwarmReport swarm) {
-        return Stream.concat(
-                swarm.membership().nodes().stream(),
-                swarm.membership().managers().stream()
-                        .map(manager -> new SwarmMembership.Node(
-                                manager.id(), manager.hostname(), SwarmForecast.address(manager.toManager()))));
-    }
-
     private static Stream<ForceStatus.WitnessStatus> witnesses(ClusterReport cluster) {
-        return cluster.agents().stream()
-                .flatMap(agent -> agent.swarm().stream())
-                .flatMap(swarm -> swarm.force().witnesses().stream());
+        return cluster.presence().views().flatMap(swarm -> swarm.force().witnesses().stream());
     }
 
     private static Map<String, List<String>> interfaces(ClusterReport.Agent agent) {

@@ -45,8 +45,8 @@ public record SwarmForecast(boolean keepsQuorum, int managers, int left, String 
      * Returns the managers as listed by the first agent whose Swarm has a leader, or an empty list if there is none.
      */
     static List<Manager> findManagers(ClusterReport cluster) {
-        return cluster.agents().stream()
-                .flatMap(agent -> agent.swarm().stream())
+        return cluster.presence()
+                .views()
                 .filter(swarm -> swarm.is(SwarmState.HAS_LEADER))
                 .limit(1)
                 .flatMap(swarm -> swarm.membership().managers().stream())

@@ -1,7 +1,6 @@
 package dev.holdfast.agent.api.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -42,7 +41,6 @@ class StatusPageFeedTest {
         private volatile String state = "BACKUP";
         private volatile boolean eventLoopHangs;
         private volatile boolean peerHangs;
-        private volatile boolean peerRefuses;
 
         @Override
         public List<Event> history() {
@@ -61,10 +59,7 @@ class StatusPageFeedTest {
                 releasePeer.await();
             }
             Optional<String> address = Optional.of("10.0.0.2");
-            if (peerRefuses) {
-                return List.of(
-                        ClusterReport.Agent.unreachable(address, /* node= */ Optional.empty(), "connection refused"));
-            }
+
             return List.of(ClusterReport.Agent.responding(address, status("b", "BACKUP"), /* clockSkewSeconds= */ 0));
         }
 
@@ -117,18 +112,6 @@ class StatusPageFeedTest {
         assertThat(feed.next(version.number(), moreThanTwoPolls)).isEmpty();
         assertThat(source.adverts.get()).as("the source is still polled").isGreaterThan(advertsBefore);
         assertThat(version.json()).doesNotContain("advertsReceived");
-    }
-
-    @Test
-    void keepsNameOfPeerThatStopsResponding() throws Exception {
-        feed.awaitComplete(TIMEOUT);
-        source.peerRefuses = true;
-        await().until(() -> {
-            JsonNode other = read(feed.awaitComplete(TIMEOUT)).at("/agents/1");
-            return other.path("error").asText().equals("connection refused")
-                    && other.path("node").asText().equals("b")
-                    && other.path("answeredAt").isTextual();
-        });
     }
 
     @Test

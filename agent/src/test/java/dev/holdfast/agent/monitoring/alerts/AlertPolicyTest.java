@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <ul>
  * <li>A lost host is reported after about 15 s, an error after 45 s, and a warning after 2 min.
  * <li>For 2 min after a host was lost or returned, most errors also need 2 min.
- * <li>A problem is resolved once it has been absent for 30 s.
+ * <li>A problem is resolved once it has been absent for 30 s, and the all-clear follows 30 s later.
  * </ul>
  */
 class AlertPolicyTest {
@@ -122,7 +122,7 @@ class AlertPolicyTest {
 
         recoverAndAssertMessages(
                 errorFrom("c", "2 of 3 hosts are down"),
-                warningFrom("c", "c is repairing the Swarm"),
+                warningFrom("c", "c has repaired the Swarm"),
                 resolvedFrom("a"));
     }
 
@@ -136,14 +136,13 @@ class AlertPolicyTest {
     }
 
     @Test
-    void reportsPartialRecovery() {
+    void saysNothingOfAPartialRecoveryButReportsARelapse() {
         cluster.run(ENOUGH_FOR_ERROR, poweredOff("a", "b"));
         cluster.run(300, poweredOff("b"));
+        cluster.run(ENOUGH_FOR_ERROR, poweredOff("a", "b"));
 
         recoverAndAssertMessages(
-                errorFrom("c", "2 of 3 hosts are down"),
-                warningFrom("a", "Some problems are over, but not all"),
-                resolvedFrom("a"));
+                errorFrom("c", "2 of 3 hosts are down"), errorFrom("c", "2 of 3 hosts are down"), resolvedFrom("a"));
     }
 
     @Test
@@ -266,10 +265,7 @@ class AlertPolicyTest {
         cluster.run(ENOUGH_FOR_ANY_ALERT, poweredOff("c"));
 
         recoverAndAssertMessages(
-                errorFrom("a", "c is down"),
-                errorFrom("b", "2 of 3 hosts are down"),
-                warningFrom("a", "Some problems are over, but not all"),
-                resolvedFrom("a"));
+                errorFrom("a", "c is down"), errorFrom("b", "2 of 3 hosts are down"), resolvedFrom("a"));
     }
 
     @Test
@@ -323,7 +319,8 @@ class AlertPolicyTest {
         cluster.history("b").recordFailover();
         cluster.run(ENOUGH_FOR_ANY_ALERT, unplugged("a"), problemOn("a", FindingCode.NO_MASTER, "vip"));
 
-        assertThat(cluster.recover().getLast().text()).contains("Clients of 10.0.0.70 waited up to 4 s.");
+        assertThat(cluster.recover().getLast().text())
+                .isEqualTo("a is back after 10 min 5 s.\n10.0.0.70 moved in 4 s.\nThere is nothing to do.");
     }
 
     @Test
@@ -331,35 +328,27 @@ class AlertPolicyTest {
         cluster.history("c").recordFailover();
         cluster.run(60, unplugged("c"));
 
-        assertThat(cluster.recover().getLast().text()).contains("Holdfast saw no outage for clients.");
+        assertThat(cluster.recover().getLast().text()).isEqualTo("c is back after 1 min 5 s.\nThere is nothing to do.");
     }
 
     @Test
     void namesIsolatedHostsInResolution() {
         cluster.run(70, unplugged("a", "b", "c"));
 
-        assertThat(cluster.recover().getLast().text()).contains("a, b and c were cut off");
-    }
-
-    @Test
-    void statesDurationOfSwitchOutageInResolution() {
-        cluster.history("b").recordFailover();
-        cluster.history("c").recordFailover();
-        cluster.run(70, unplugged("a", "b", "c"));
-
-        // The outage lasted 70 s, which is measured only to within a poll.
-        assertThat(cluster.recover().getLast().text()).contains("Clients of all hosts waited up to 1 min 1");
+        assertThat(cluster.recover().getLast().text())
+                .contains("a is back after 1 min 15 s.", "b is back after 1 min 15 s.", "c is back after 1 min 15 s.");
     }
 
     @Test
     void statesDurationOfServiceOutageInResolution() {
         cluster.run(120, problem(FindingCode.ADDRESS_NOT_SERVED, "dns"));
 
-        assertThat(cluster.recover().getLast().text()).contains("Clients of dns waited up to 2 min");
+        assertThat(cluster.recover().getLast().text())
+                .isEqualTo("The alarm \"address-not-served\" ends after 2 min 0 s.\nThere is nothing to do.");
     }
 
     @ParameterizedTest(name = "services stay down for {0} s")
-    @ValueSource(ints = {55, 900})
+    @ValueSource(ints = {150, 900})
     void namesServicesThatRepairHasNotRestoredInOneMessage(int seconds) {
         Fault db = missingTasks("db");
         Fault job = missingTasks("job");
@@ -379,10 +368,9 @@ class AlertPolicyTest {
                 .extracting(AlertMessage::title)
                 .containsExactly(
                         "2 of 3 hosts are down",
-                        "c is repairing the Swarm",
                         "The Swarm is repaired, but db, job are not back",
                         "All is well again");
-        assertThat(messages.get(2).text()).contains("waits-for-host", "services-degraded");
+        assertThat(messages.get(1).text()).contains("waits-for-host", "services-degraded");
     }
 
     @Test
@@ -393,7 +381,7 @@ class AlertPolicyTest {
 
         assertThat(cluster.recover())
                 .extracting(AlertMessage::title)
-                .contains("waits-for-host")
+                .contains("swarm-no-leader")
                 .noneMatch(title -> title.contains("is repaired"));
     }
 
@@ -406,18 +394,18 @@ class AlertPolicyTest {
         assertThat(cluster.history("c").events())
                 .filteredOn(event -> event.host().equals("c"))
                 .extracting(Event::kind)
-                .containsExactly(Event.Kind.HOST_LOST, Event.Kind.HOST_BACK);
+                .containsExactly(Event.Kind.ADDRESS_MOVED);
     }
 
     @Test
     void keepsObservationsOfOnlySurvivorInHistory() {
         cluster.history("c").recordFailover();
-        cluster.run(120, poweredOff("a", "b"), NO_LEADER);
+        cluster.run(180, poweredOff("a", "b"), NO_LEADER);
         cluster.recover();
 
         assertThat(cluster.history("a").events())
                 .extracting(Event::kind)
-                .contains(Event.Kind.ADDRESS_MOVED, Event.Kind.ERROR);
+                .contains(Event.Kind.ADDRESS_MOVED, Event.Kind.QUORUM_LOST);
     }
 
     private static Fault missingTasks(String service) {

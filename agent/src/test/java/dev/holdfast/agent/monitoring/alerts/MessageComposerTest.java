@@ -3,13 +3,19 @@ package dev.holdfast.agent.monitoring.alerts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.history.SimulatedHistory;
+import dev.holdfast.agent.monitoring.problems.Problem;
+import dev.holdfast.agent.monitoring.problems.ProblemTracker;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.swarm.core.time.Timestamp;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the wording of alert messages on host "c". In the JSON fixtures, an agent without a status is unreachable. */
 class MessageComposerTest {
@@ -28,27 +34,47 @@ class MessageComposerTest {
         assertThat(message.title()).isEqualTo("The policy is now guarded");
     }
 
+    static Stream<Arguments> plans() {
+        String lost = "c gets no answer from a and b.\nThe Swarm has no leader. Nothing moves.";
+        String switchOn = "\nTo do: Switch on a and b, or check the cable and that Holdfast runs there.";
+        return Stream.of(
+                Arguments.of(
+                        "guarded", "wait", "hold", lost + " Holdfast decides in 20 s whether to repair it." + switchOn),
+                Arguments.of(
+                        "guarded",
+                        "wait",
+                        "expected-back",
+                        lost
+                                + " Holdfast waits up to 20 s more before it repairs that: a manager left on purpose and is expected back."
+                                + switchOn
+                                + "\nTo do: If clients get errors and the lost hosts are really off, end the wait with sudo holdfast heal now   # on c"),
+                Arguments.of(
+                        "observe",
+                        "wait",
+                        "hold",
+                        lost + " Holdfast will not repair it, because the policy is observe." + switchOn
+                                + "\nTo do: Turn healing on with sudo holdfast set policy guarded, or heal once with sudo holdfast heal now   # on c"),
+                Arguments.of(
+                        "guarded",
+                        "refuse",
+                        "data-at-risk",
+                        lost + "\nc does not repair the Swarm. The reason: why." + switchOn
+                                + "\nTo do: If the others stay away and you accept that risk, run sudo holdfast heal now   # on c"));
+    }
+
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            # policy | plan  | reason         | witness responds | expected title     | expected part of the text
-            guarded | wait   | hold           | true  | 2 of 3 hosts are down         | Holdfast will repair it in 20 s,
-            guarded | wait   | boot-grace     | true  | 2 of 3 hosts are down         | does not repair it for the next 20 s. The host that would do it says: why.
-            observe | wait   | hold           | true  | 2 of 3 hosts are down         | because the policy is observe
-            guarded | refuse | witness-silent | false | c is cut off from the network | Check the cable of c
-            """)
-    void describesHealPlanForLostQuorum(
-            String policy, String plan, String reason, boolean witnessResponds, String title, String text) {
+    @MethodSource("plans")
+    void describesHealPlanForLostQuorum(String policy, String plan, String reason, String text) {
         AlertMessage message = compose("""
                 {"agents": [
-                  {"address": "this host", "status": {"node": "c", "swarm": {
-                    "enabled": true, "master": true, "state": "NO_LEADER",
-                    "policy": "%s", "plan": "%s", "reason": "%s", "explanation": "why",
-                    "waitingUntil": "1970-01-01T00:00:19.5Z", "witnesses": [{"answers": %s}]}}},
-                  {"address": "a", "node": "a"},
-                  {"address": "b", "node": "b"}]}""".formatted(policy, plan, reason, witnessResponds));
+                  {"address": "this host", "status": {"node": "c",
+                    "problems": [{"code": "swarm-no-leader", "subject": "swarm", "title": "The Swarm has no leader", "detail": "Nothing moves."}],
+                    "swarm": {"enabled": true, "master": true, "state": "NO_LEADER", "policy": "%s", "plan": "%s", "reason": "%s",
+                      "explanation": "why", "waitingUntil": "1970-01-01T00:00:19.5Z"}}},
+                  {"address": "a", "node": "a"}, {"address": "b", "node": "b"}]}""".formatted(policy, plan, reason));
 
-        assertThat(message.title()).isEqualTo(title);
-        assertThat(message.text()).contains(text).containsOnlyOnce("To do");
+        assertThat(message.title()).isEqualTo("2 of 3 hosts are down");
+        assertThat(message.text()).isEqualTo(text);
     }
 
     @Test
@@ -60,19 +86,18 @@ class MessageComposerTest {
                     "managers": [{"hostname": "a"}, {"hostname": "c"}]}}},
                   {"address": "a", "node": "a"}]}""");
 
-        assertThat(message.text())
-                .contains("no quorum", "sudo holdfast maintenance off")
-                .doesNotContain("will repair");
+        assertThat(message.text()).isEqualTo("""
+                c gets no answer from a.
+                To do: Bring a host back into service: sudo holdfast maintenance off
+                To do: Switch on a, or check the cable and that Holdfast runs there.""");
     }
 
     private AlertMessage compose(String clusterJson) {
         ClusterReport report = Reports.cluster(Reports.parse(clusterJson), NOW.wall());
-        ClusterView cluster = new ClusterView(report);
-        return new MessageComposer(
-                        cluster,
-                        history.alertHistory("alerts.url"),
-                        report.findings().toList(),
-                        NOW.wall())
-                .compose();
+        ProblemTracker tracker = new ProblemTracker();
+        tracker.update(report, NOW);
+        List<Problem> firing =
+                tracker.update(report, NOW.plus(Duration.ofMinutes(2))).firing();
+        return new MessageComposer(report, history.alertHistory("alerts.url"), firing, NOW.wall()).news(firing);
     }
 }

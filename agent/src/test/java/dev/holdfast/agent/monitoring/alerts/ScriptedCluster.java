@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
@@ -9,12 +10,16 @@ import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.agent.monitoring.history.AddressMove;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.history.SimulatedHistory;
+import dev.holdfast.agent.monitoring.problems.ProblemTracker;
+import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.PlannedWork;
+import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
+import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.TrackerKind;
@@ -23,6 +28,7 @@ import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.gate.AgentReportFactory;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
@@ -33,6 +39,7 @@ import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.rules.PlanLog;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
@@ -83,7 +90,9 @@ public final class ScriptedCluster {
     private final ScriptedSwarm swarm = new ScriptedSwarm(now);
     private final List<Host> hosts = swarm.nodes.stream().map(Host::new).toList();
     private final StringBuilder transcript = new StringBuilder();
+    private final StringBuilder log = new StringBuilder();
     private final List<String> urgentTitles = new ArrayList<>();
+    private int messageCount;
     private boolean strayAdverts;
 
     public ScriptedSwarm swarm() {
@@ -97,6 +106,15 @@ public final class ScriptedCluster {
     /** Returns the delivered messages and the test's own entries, in order. */
     public String transcript() {
         return transcript.toString();
+    }
+
+    /** Returns what cube03 has logged about problems and repairs. */
+    public String log() {
+        return log.toString();
+    }
+
+    public int messageCount() {
+        return messageCount;
     }
 
     public List<String> urgentTitles() {
@@ -128,6 +146,15 @@ public final class ScriptedCluster {
             }
             running.forEach(Host::checkHost);
             running.forEach(Host::checkCluster);
+        }
+    }
+
+    private void deliver(AlertMessage message) {
+        boolean urgent = message.level() == Event.Level.ERROR;
+        write((urgent ? "URGENT MESSAGE: " : "MESSAGE: ") + message.title(), message.text());
+        messageCount++;
+        if (urgent) {
+            urgentTitles.add(message.title());
         }
     }
 
@@ -167,7 +194,7 @@ public final class ScriptedCluster {
         private Round round;
         private AlertPolicy policy;
         private HostReport report;
-        private List<Finding> crossHostFindings = List.of();
+        private ProblemTracker tracker;
         private Optional<Host> holder = Optional.empty();
         private VrrpState state;
         private Timestamp stateSince;
@@ -176,6 +203,8 @@ public final class ScriptedCluster {
         private boolean linkDown;
         private boolean maintenance;
         private boolean outdone;
+        private boolean slow;
+        private boolean lacksMeasurement;
 
         private Host(ScriptedSwarm.Node node) {
             this.node = node;
@@ -208,7 +237,7 @@ public final class ScriptedCluster {
         public void startAgent(boolean justBooted) {
             agentRuns = true;
             heard.clear();
-            crossHostFindings = List.of();
+            tracker = new ProblemTracker();
             holder = Optional.empty();
             state = VrrpState.BACKUP;
             stateSince = now;
@@ -224,6 +253,21 @@ public final class ScriptedCluster {
                 other.heard.computeIfPresent(name(), (_, peer) -> peer.withShutdown(now));
             });
             agentRuns = false;
+        }
+
+        /** Ends the agent without a goodbye, while Docker runs on. */
+        public void killAgent() {
+            agentRuns = false;
+        }
+
+        /** The heartbeats of a slow host arrive, but its status does not. */
+        public void setSlow(boolean on) {
+            slow = on;
+        }
+
+        /** Makes the host report that it does not know yet whether the services work. */
+        public void setLacksMeasurement(boolean on) {
+            lacksMeasurement = on;
         }
 
         public void setDocker(boolean running) {
@@ -326,7 +370,7 @@ public final class ScriptedCluster {
         }
 
         private boolean isFit() {
-            return !linkDown && !maintenance;
+            return !linkDown && !maintenance && !node.drainedByUser;
         }
 
         private boolean servesDns() {
@@ -400,10 +444,17 @@ public final class ScriptedCluster {
                 round.pollIntervals().forEach((key, interval) -> poll(key.query(), interval));
             }
             apply(new Observation.AddressesAssessed(AddressPolicy.evaluate(world)));
+            Round previous = round;
             round = Round.evaluate(world, Gate.ALL);
             apply(round.toObservation());
+            round.plans().forEach((rule, plan) -> {
+                if (!(plan instanceof Plan.Act) && previous != null && !plan.isSameDecision(previous.plan(rule))) {
+                    PlanLog.lineFor(rule, plan).ifPresent(this::log);
+                }
+            });
             for (Plan plan : round.plans().values()) {
                 if (plan instanceof Plan.Act act && world.history().running().isEmpty()) {
+                    log(PlanLog.lineFor(act));
                     apply(new Observation.ActionRecorded(ActionHistory.Entry.begin(now.nanos(), act, now)));
                 }
             }
@@ -411,6 +462,12 @@ public final class ScriptedCluster {
                     .running()
                     .filter(entry -> entry.action() == Action.FORCE)
                     .ifPresent(entry -> round = round.withPlan(Rules.FORCE, entry.act()));
+        }
+
+        private void log(String line) {
+            if (equals(hosts.getLast())) {
+                log.append(TextFormat.localTime(now.wall(), clock()) + " " + line + "\n");
+            }
         }
 
         /** A changed result arrives at once, as after one of Docker's events. */
@@ -430,8 +487,10 @@ public final class ScriptedCluster {
         }
 
         private AgentStatus.Instance instance() {
-            List<String> faults =
-                    isFit() ? List.of() : List.of(linkDown ? "interface eth0 has no carrier" : "maintenance");
+            List<String> faults = isFit()
+                    ? List.of()
+                    : List.of(
+                            linkDown ? "interface eth0 has no carrier" : maintenance ? "maintenance" : "node drained");
             var stranger = new InstanceStatus.RefusedSender(
                     IpAddress.parse("10.0.0." + (100 + now.wall().getEpochSecond() % 29)), RejectReason.HMAC_MISSING);
             var penalty = new TrackerEffect(
@@ -491,17 +550,23 @@ public final class ScriptedCluster {
             report = HostReport.of(
                     status,
                     new HostReport.Network(List.of(node.address), Map.of("eth0", List.of(node.address + "/24"))));
-            history.observe(
-                    round,
-                    Stream.concat(report.problems().stream().flatMap(Finding::flatten), crossHostFindings.stream())
-                            .toList(),
-                    linkDown);
+            if (lacksMeasurement) {
+                Finding note = new Finding(
+                        FindingCode.SERVICES_UNKNOWN,
+                        Finding.SWARM,
+                        "Some services are starting, or have not been checked yet",
+                        List.of());
+                JsonNode tree = JsonCodec.toTree(report);
+                tree.withArrayProperty("problems").add(JsonCodec.toTree(note));
+                report = Reports.read(tree, HostReport.class);
+            }
+            history.recordRepairs(world);
         }
 
         private ClusterReport collect(Function<Host, HostReport> reportOf) {
-            Stream<ClusterReport.Agent> peers = others().map(other -> reaches(other)
+            Stream<ClusterReport.Agent> peers = others().map(other -> reaches(other) && !other.slow
                     ? ClusterReport.Agent.responding(Optional.of(other.node.address), reportOf.apply(other), 0)
-                    : plannedWork().applyTo(unreachable(other)));
+                    : unreachable(other));
             return ClusterReport.of(
                     Stream.concat(Stream.of(ClusterReport.Agent.local(Optional.of(report))), peers)
                             .toList(),
@@ -509,30 +574,30 @@ public final class ScriptedCluster {
         }
 
         private ClusterReport.Agent unreachable(Host other) {
-            var agent = ClusterReport.Agent.unreachable(
-                    Optional.of(other.node.address), Optional.of(other.name()), "no answer");
-            return world.peers()
-                    .findByName(other.name())
-                    .map(peer ->
-                            agent.withLastAnswer(agent.node(), peer.reportedAt().wall()))
-                    .orElse(agent);
+            var peer = new PeersStatus.Peer(
+                    Optional.of(other.name()),
+                    Optional.of(other.node.address + ":9652"),
+                    /* member= */ true,
+                    /* connected= */ reaches(other),
+                    world.peers()
+                            .findByName(other.name())
+                            .map(known -> now.since(known.reportedAt()).toSeconds()),
+                    /* master= */ false,
+                    Optional.empty(),
+                    Optional.empty());
+            return Presence.withoutReport(peer, "no answer", plannedWork(), now.wall());
         }
 
         private void checkCluster() {
-            ClusterReport cluster = collect(host -> host.report);
-            crossHostFindings = cluster.crossHostFindings();
+            Problems problems = tracker.update(collect(host -> host.report), now);
+            problems.transitions().forEach(transition -> log(transition.logLine()));
+            history.recordTransitions(problems);
             others().filter(this::reaches).forEach(other -> history.syncWith(other.history));
-            Optional<AlertPolicy.Draft> draft =
-                    policy.evaluate(new ClusterView(cluster), history.alertHistory(RECEIVER), now);
+            Optional<AlertPolicy.Draft> draft = policy.evaluate(problems, history.alertHistory(RECEIVER), now);
             if (!node.connected && (policy.needsProbe() || draft.isPresent())) {
                 policy.onFailure(now);
             } else if (draft.isPresent()) {
-                AlertMessage message = draft.get().message();
-                boolean urgent = message.level() == Event.Level.ERROR;
-                write((urgent ? "URGENT MESSAGE: " : "MESSAGE: ") + message.title(), message.text());
-                if (urgent) {
-                    urgentTitles.add(message.title());
-                }
+                draft.get().message().ifPresent(ScriptedCluster.this::deliver);
                 policy.onDelivered(draft.get());
                 history.recordDelivery(RECEIVER, draft.get().receipt());
             }

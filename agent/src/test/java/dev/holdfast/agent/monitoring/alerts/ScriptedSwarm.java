@@ -72,7 +72,8 @@ public final class ScriptedSwarm {
         private boolean running = true;
         private boolean voter = true;
         private boolean drained;
-        private boolean drainedByUser;
+        boolean drainedByUser;
+        private boolean worker;
         private NodeState state = NodeState.READY;
         private Timestamp startedAt = now.minus(Duration.ofDays(1));
         private Timestamp offlineAt = startedAt;
@@ -107,7 +108,7 @@ public final class ScriptedSwarm {
             return new SwarmNode(
                     id(),
                     Optional.of(name),
-                    NodeRole.MANAGER,
+                    worker ? NodeRole.WORKER : NodeRole.MANAGER,
                     drained ? Availability.DRAIN : Availability.ACTIVE,
                     state,
                     Optional.of(address),
@@ -135,6 +136,7 @@ public final class ScriptedSwarm {
         private boolean hasData;
         private boolean nightly;
         private boolean crashing;
+        private boolean lacksReplica;
 
         private Service(String name, Node node) {
             this.name = name;
@@ -163,6 +165,16 @@ public final class ScriptedSwarm {
             nightly = true;
             replaceTask(result);
             return this;
+        }
+
+        public void moveTo(String host) {
+            node = node("id-" + host);
+            setTask(TaskState.RUNNING, TaskState.RUNNING);
+        }
+
+        /** Asks for a second replica, which never gets a task. */
+        public void setLacksReplica(boolean on) {
+            lacksReplica = on;
         }
 
         public void setCrashing(boolean on) {
@@ -236,7 +248,7 @@ public final class ScriptedSwarm {
             return new SwarmService(
                     name,
                     name,
-                    new SwarmService.Mode.Replicated(countReplicas(name)),
+                    new SwarmService.Mode.Replicated(countReplicas(name) + (lacksReplica ? 1 : 0)),
                     labels,
                     List.of(),
                     version,
@@ -277,6 +289,11 @@ public final class ScriptedSwarm {
         node.drainedByUser = on;
     }
 
+    public void demote(String host) {
+        node("id-" + host).worker = true;
+        node("id-" + host).voter = false;
+    }
+
     public void removeNode(String host) {
         nodes.remove(node("id-" + host));
     }
@@ -312,7 +329,7 @@ public final class ScriptedSwarm {
             if (hasPassed(REGISTER, node.offlineAt)) {
                 node.contactAt = now;
                 node.state = NodeState.READY;
-                node.voter |= hasPassed(BACK_IN_RAFT, node.offlineAt);
+                node.voter |= !node.worker && hasPassed(BACK_IN_RAFT, node.offlineAt);
             } else if (!hasPassed(NEW_LEADER_GRACE, leaderSince)) {
                 node.state = NodeState.UNKNOWN;
             } else if (hasPassed(HEARTBEAT, node.contactAt)) {
@@ -359,7 +376,7 @@ public final class ScriptedSwarm {
         if (!self.running) {
             return Optional.of(SwarmState.DOCKER_DOWN);
         }
-        if (self.contactAt.equals(now)) {
+        if (self.worker || self.contactAt.equals(now)) {
             return Optional.of(self.voter ? SwarmState.HAS_LEADER : SwarmState.WORKER);
         }
         if (!hasPassed(BLOCKED_POLL, self.startedAt)) {

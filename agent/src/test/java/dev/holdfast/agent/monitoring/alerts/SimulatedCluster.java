@@ -1,6 +1,9 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.history.SimulatedHistory;
+import dev.holdfast.agent.monitoring.problems.ProblemTracker;
+import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
@@ -20,21 +23,23 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Runs the real alert policies and event logs of the hosts "a", "b" and "c" on a virtual clock, and collects the
- * messages that reach their shared receiver. A new cluster has been healthy for one minute.
+ * Runs the real trackers, alert policies and event logs of the hosts "a", "b" and "c" on a virtual clock, and collects the
+ * messages that reach their shared receiver. A new cluster has been healthy for over two minutes.
  */
 final class SimulatedCluster {
     private static final String RECEIVER = "alerts.url";
     private static final List<String> HOSTS = List.of("a", "b", "c");
     private static final int TICK_SECONDS = 5;
-    private static final int WARM_UP_SECONDS = 60;
+    private static final int WARM_UP_SECONDS = 130;
     private static final int RECOVERY_SECONDS = 400;
 
     private final Map<String, SimulatedHistory> histories = new HashMap<>();
     private final Map<String, AlertPolicy> policies = new HashMap<>();
+    private final Map<String, ProblemTracker> trackers = new HashMap<>();
+    private final Map<List<String>, Instant> lastAnswers = new HashMap<>();
     private final Set<String> hostsWithFailedDelivery = new HashSet<>();
     private final List<AlertMessage> messages = new ArrayList<>();
-    private Timestamp now = new Timestamp(0, Instant.EPOCH);
+    private Timestamp now = new Timestamp(0, Instant.parse("2026-03-02T10:00:00Z"));
     private List<Fault> faults = List.of();
 
     /** Something that is wrong for the duration of one {@link #run}. */
@@ -59,7 +64,7 @@ final class SimulatedCluster {
         run(WARM_UP_SECONDS);
     }
 
-    /** The agents do not run, and lose the state of their alert policies. */
+    /** The agents do not run, and lose the state of their trackers and alert policies. */
     static Fault poweredOff(String... hosts) {
         return new HostFault(HostState.POWERED_OFF, List.of(hosts));
     }
@@ -87,7 +92,7 @@ final class SimulatedCluster {
         return new BlockedRequests(from, to);
     }
 
-    /** All hosts report a finding, whose text is the label of its code. */
+    /** All hosts report a finding, whose title is the label of its code. */
     static Fault problem(FindingCode code, String subject) {
         return new Problem(code, subject, HOSTS);
     }
@@ -118,41 +123,50 @@ final class SimulatedCluster {
     private void tick(String host) {
         if (isIn(host, HostState.POWERED_OFF)) {
             policies.remove(host);
+            trackers.remove(host);
+            lastAnswers.keySet().removeIf(pair -> pair.getFirst().equals(host));
         } else if (!isIn(host, HostState.SUSPENDED)) {
             sendIfDue(host, pollCluster(host));
         }
     }
 
-    private ClusterView pollCluster(String host) {
+    private Problems pollCluster(String host) {
         List<String> peers = HOSTS.stream().filter(peer -> !peer.equals(host)).toList();
         List<ClusterReport.Agent> agents =
                 new ArrayList<>(List.of(ClusterReport.Agent.local(Optional.of(report(host)))));
         for (String peer : peers) {
             if (isConnected(host) && isConnected(peer) && !faults.contains(cannotReach(host, peer))) {
                 history(host).syncWith(history(peer));
+                lastAnswers.put(List.of(host, peer), now.wall());
                 agents.add(ClusterReport.Agent.responding(Optional.of(peer), report(peer), /* clockSkewSeconds= */ 0));
             } else {
-                agents.add(ClusterReport.Agent.unreachable(Optional.of(peer), Optional.of(peer), "no answer"));
+                var silent = ClusterReport.Agent.unreachable(Optional.of(peer), Optional.of(peer), "no answer");
+                agents.add(Optional.ofNullable(lastAnswers.get(List.of(host, peer)))
+                        .map(silent::withLastAnswer)
+                        .orElse(silent));
             }
         }
-        history(host).observe(peers, findings(host));
-        return new ClusterView(ClusterReport.of(agents, now.wall()));
+        Problems problems = trackers.computeIfAbsent(host, _ -> new ProblemTracker())
+                .update(ClusterReport.of(agents, now.wall()), now);
+        history(host).recordTransitions(problems);
+        return problems;
     }
 
     /** Does the work of {@link Notifier}, without I/O. */
-    private void sendIfDue(String host, ClusterView cluster) {
+    private void sendIfDue(String host, Problems problems) {
         AlertPolicy policy = policies.computeIfAbsent(host, _ -> new AlertPolicy(RECEIVER, now));
         Optional<AlertPolicy.Draft> draft =
-                policy.evaluate(cluster, history(host).alertHistory(RECEIVER), now);
+                policy.evaluate(problems, history(host).alertHistory(RECEIVER), now);
         boolean receiverUnreachable = isIn(host, HostState.UNPLUGGED, HostState.CUT_OFF_FROM_RECEIVER);
         if (receiverUnreachable && policy.needsProbe()) {
             policy.onFailure(now);
-        } else if (receiverUnreachable && draft.isPresent()) {
+        } else if (receiverUnreachable
+                && draft.flatMap(AlertPolicy.Draft::message).isPresent()) {
             policy.onFailure(now);
             hostsWithFailedDelivery.add(host);
         } else if (draft.isPresent()) {
             hostsWithFailedDelivery.remove(host);
-            messages.add(draft.get().message());
+            draft.get().message().ifPresent(messages::add);
             policy.onDelivered(draft.get());
             history(host).recordDelivery(RECEIVER, draft.get().receipt());
         }
@@ -175,7 +189,8 @@ final class SimulatedCluster {
         for (Fault fault : faults) {
             if (fault instanceof Problem(FindingCode code, String subject, List<String> hosts)
                     && hosts.contains(host)) {
-                findings.add(new Finding(code, subject, code.label(), "Repair it.").asLocal(host));
+                findings.add(
+                        new Finding(code, subject, code.label(), "It is " + subject + ".", "Repair it.").asLocal(host));
             }
         }
         return findings;
@@ -184,9 +199,20 @@ final class SimulatedCluster {
     private HostReport report(String host) {
         Map<String, String> failing = hostsWithFailedDelivery.contains(host) ? Map.of(RECEIVER, "down") : Map.of();
         AlertStatus alerts = new AlertStatus(List.of(RECEIVER), /* delivered= */ 0, /* failed= */ 0, failing);
+        List<PeersStatus.Peer> blocked = HOSTS.stream()
+                .filter(peer -> faults.contains(cannotReach(host, peer)))
+                .map(peer -> Reports.disconnectedPeer(peer, peer, /* heardSecondsAgo= */ 60, "no answer"))
+                .toList();
         return Reports.read(
-                Reports.withHostDefaults(
-                        JsonCodec.toTree(Map.of("node", host, "problems", findings(host), "alerts", alerts))),
+                Reports.withHostDefaults(JsonCodec.toTree(Map.of(
+                        "node",
+                        host,
+                        "peers",
+                        Map.of("enabled", true, "agents", blocked),
+                        "problems",
+                        findings(host),
+                        "alerts",
+                        alerts))),
                 HostReport.class);
     }
 }

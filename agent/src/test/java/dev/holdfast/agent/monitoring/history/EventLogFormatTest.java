@@ -59,7 +59,7 @@ class EventLogFormatTest {
                             "address/10.0.0.70",
                             Optional.of(Description.of("10.0.0.70", "A title")
                                     .and("A detail.")
-                                    .withRemedy("A remedy.")),
+                                    .and("A remedy.")),
                             age,
                             clientWait,
                             Optional.empty()));

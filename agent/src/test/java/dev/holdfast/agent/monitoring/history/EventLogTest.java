@@ -119,14 +119,14 @@ class EventLogTest {
         EventLog a = newLog("a");
         EventLog skewed = newLog("skewed");
         sync(skewed, a);
-        // The history takes the start from the first host (skewed), and the end, 30 s later, from the last (a).
+        // The history takes the start from the first host (skewed), and the end, 20 s later, from the other (a).
         skewed.write("skewed", oneEvent(LocalEvent.Phase.START, "down"));
         now = now.plus(Duration.ofSeconds(10));
         a.write("a", oneEvent(LocalEvent.Phase.START, "down"));
         now = now.plus(Duration.ofSeconds(10));
-        skewed.write("skewed", oneEvent(LocalEvent.Phase.END, "up"));
-        now = now.plus(Duration.ofSeconds(10));
         a.write("a", oneEvent(LocalEvent.Phase.END, "up"));
+        now = now.plus(Duration.ofSeconds(10));
+        skewed.write("skewed", oneEvent(LocalEvent.Phase.END, "up"));
         sync(skewed, a);
         // No duration is shown, because the two wall clocks disagree.
         assertThat(texts(a.timeline())).isEqualTo("down.; up.");
@@ -135,7 +135,7 @@ class EventLogTest {
         clockErrors.clear();
         skewed.write("skewed", List.of());
         sync(skewed, a);
-        assertThat(texts(a.timeline())).isEqualTo("down.; up. That took 30 s.");
+        assertThat(texts(a.timeline())).isEqualTo("down.; up after 20 s.");
         assertThat(a.timeline().events().getFirst().at()).isEqualTo(NOON);
         assertThat(skewed.write("skewed", List.of()))
                 .as("the step is recorded only once")

@@ -1,63 +1,35 @@
 package dev.holdfast.agent.monitoring.history;
 
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
-import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * A stand-in for {@link HistoryRecorder} in alerting tests: one host's real {@link EventLog} and {@link EventDetector} on a
- * virtual clock, without threads or I/O.
+ * A stand-in for {@link HistoryRecorder} in alerting tests: one host's real {@link EventLog} on a virtual
+ * clock, without threads or I/O.
  */
 public final class SimulatedHistory {
     private final String self;
     private final Supplier<Timestamp> clock;
     private final EventLog log;
-    private EventDetector detector;
-    private final Map<String, KnownPeers.Peer> lastReports = new TreeMap<>();
+    private final OperationEvents operations = new OperationEvents();
 
     public SimulatedHistory(String self, Supplier<Timestamp> clock) {
         this.self = self;
         this.clock = clock;
         this.log = new EventLog(self, clock);
-        this.detector = new EventDetector(clock.get());
     }
 
-    /** Receives a heartbeat from the other host, and synchronizes both event logs. */
+    /** Synchronizes both event logs. */
     public void syncWith(SimulatedHistory other) {
-        lastReports.put(
-                other.self, KnownPeers.Peer.of(AgentReportFactory.withoutSwarm(other.self, false), clock.get()));
-        log.syncWith(message -> Optional.of(other.log.handleSync(message)));
-    }
 
-    /** Takes a snapshot with the given peers and findings, and records the resulting events. */
-    public void observe(List<String> members, List<Finding> findings) {
-        KnownPeers hosts = new KnownPeers(
-                /* channelDisabled= */ false,
-                /* memberCount= */ 3,
-                List.copyOf(lastReports.values()),
-                /* memberNames= */ Set.of(),
-                /* byAddress= */ Map.of());
-        log.write(
-                self,
-                detector.detect(
-                        new HostSnapshot(
-                                self,
-                                clock.get(),
-                                members,
-                                hosts,
-                                /* round= */ Optional.empty(),
-                                findings,
-                                /* linkDown= */ false),
-                        log.timeline()));
+        log.syncWith(message -> Optional.of(other.log.handleSync(message)));
     }
 
     /** Records that this host has forced a new Swarm cluster. */
@@ -82,19 +54,16 @@ public final class SimulatedHistory {
                 Optional.empty()));
     }
 
-    /** Takes a snapshot of a real round, and records the resulting events. */
-    public void observe(Round round, List<Finding> findings, boolean linkDown) {
-        KnownPeers peers = round.world().peers();
-        List<String> members = peers.memberNames().stream().sorted().toList();
-        log.write(
-                self,
-                detector.detect(
-                        new HostSnapshot(self, clock.get(), members, peers, Optional.of(round), findings, linkDown),
-                        log.timeline()));
+    public void recordTransitions(Problems problems) {
+        log.write(self, log.timeline().toEvents(self, problems));
+    }
+
+    public void recordRepairs(World world) {
+        log.write(self, operations.collectNew(self, world, log.timeline()));
     }
 
     public void recordStart(boolean justBooted) {
-        detector = new EventDetector(clock.get());
+
         write(LocalEvent.agentStarted(self, justBooted));
     }
 

@@ -26,11 +26,11 @@ class TimelineTest {
     private final List<LogEntry> log = new ArrayList<>();
 
     @Test
-    void takesStartFromFirstHostAndEndFromLastHost() {
+    void showsFirstStartAndFirstEnd() {
         start("error", "a", "b", "c");
         end("error", "a", "c", "b");
 
-        assertHistory("a: error starts.", "b: error ends. That took 50 s.");
+        assertHistory("a: error starts.", "a: error ends after 30 s.");
     }
 
     @Test
@@ -40,73 +40,59 @@ class TimelineTest {
         start("error", "b");
         end("error", "b");
 
-        assertHistory(
-                "a: error starts.",
-                "a: error ends. That took 10 s.",
-                "b: error starts.",
-                "b: error ends. That took 10 s.");
+        assertHistory("a: error starts.", "a: error ends after 10 s.", "b: error starts.", "b: error ends after 10 s.");
     }
 
     @Test
-    void keepsProblemOpenWhileAnyHostStillHasIt() {
+    void showsNewStartOnceAllObserversHaveRestarted() {
         start("error", "a", "b");
-        end("error", "a");
-
-        assertHistory("a: error starts.");
-    }
-
-    @Test
-    void endsProblemWithoutWaitingForLostHost() {
-        start("error", "a", "b");
-        start(lossOf("a"), "b");
-        end("error", "b", "a");
-
-        assertHistory("a: error starts.", "b: host/a starts.", "b: error ends. That took 30 s.");
-    }
-
-    @Test
-    void endsProblemOnTheOnlySurvivingHost() {
-        start("error", "a", "b", "c");
-        start(LocalEvent.allHostsLostKey("b"), "b");
-        end("error", "b");
-
-        assertHistory("a: error starts.", "b: alone/b starts.", "b: error ends. That took 40 s.");
-    }
-
-    @Test
-    void showsNewStartAlthoughProblemIsOpenOnLostHost() {
+        append("a", LocalEvent.agentStarted("a", false));
         start("error", "a");
-        start(lossOf("a"), "b");
+        append("a", LocalEvent.agentStarted("a", false));
+        append("b", LocalEvent.agentStarted("b", false));
         start("error", "b");
 
-        assertHistory("a: error starts.", "b: host/a starts.", "b: error starts.");
+        assertThat(Timeline.of(log).events())
+                .extracting(Event::text)
+                .filteredOn(text -> text.contains("error"))
+                .containsExactly("a: error starts.", "b: error starts.");
     }
 
     @Test
-    void showsNewStartAlthoughProblemWasOpenOnRemovedHost() {
-        start("error", "a");
-        start(lossOf("a"), "b");
-        // Removing a host from the cluster ends its loss with a hidden event.
-        append("b", LocalEvent.Phase.END, lossOf("a"), /* text= */ null);
-        start("error", "b");
+    void omitsProblemsOfAHostThatTheMajorityHadLost() {
+        append("a", loss("b", LocalEvent.Phase.START_IN_MINORITY));
+        append("b", loss("a", LocalEvent.Phase.START));
 
-        assertHistory("a: error starts.", "b: host/a starts.", "b: error starts.");
+        assertHistory("a is down.");
     }
 
     @Test
-    void showsProblemOnceForEachSideOfPartition() {
-        start(lossOf("b"), "a");
-        start(lossOf("a"), "b");
-        start("error", "a", "b");
-        end("error", "a", "b");
+    void showsBothViewsOfAnEvenSplit() {
+        append("a", loss("b", LocalEvent.Phase.START_IN_MINORITY));
+        append("b", loss("a", LocalEvent.Phase.START_IN_MINORITY));
 
-        assertHistory(
-                "a: host/b starts.",
-                "b: host/a starts.",
-                "a: error starts.",
-                "b: error starts.",
-                "a: error ends. That took 20 s.",
-                "b: error ends. That took 20 s.");
+        assertHistory("b is down.", "a is down.");
+    }
+
+    @Test
+    void showsTakeOverByAHostThatWasCutOffWithoutAFigure() {
+        append("a", loss("b", LocalEvent.Phase.START));
+        takeOnB(TransitionReason.MASTER_DOWN);
+
+        assertHistory("b is down.", "b takes 10.0.0.70 while it is cut off.");
+    }
+
+    private static LocalEvent loss(String host, LocalEvent.Phase phase) {
+        return new LocalEvent(
+                phase,
+                Event.Kind.HOST_LOST,
+                "host-unreachable/" + host,
+                Description.of(host, host + " is down"),
+                Duration.ZERO);
+    }
+
+    private void append(String host, LocalEvent event) {
+        log.add(entry(host, log.size() * ENTRY_SPACING_MILLIS, event));
     }
 
     @Test
@@ -121,7 +107,7 @@ class TimelineTest {
     void showsOutageDurationOfFailover() {
         takeOnB(TransitionReason.MASTER_DOWN);
 
-        assertHistory("b takes 10.0.0.70 from a, which fell silent. Clients of 10.0.0.70 waited up to 3.5 s.");
+        assertHistory("b takes 10.0.0.70 from a, which fell silent. The address moved in 3.5 s.");
     }
 
     @Test
@@ -170,17 +156,7 @@ class TimelineTest {
     }
 
     private void append(String host, LocalEvent.Phase phase, String key, String text) {
-        LocalEvent event = new LocalEvent(
-                phase,
-                Event.Kind.ERROR,
-                key,
-                Optional.ofNullable(text).map(title -> Description.of(key, title)),
-                Duration.ZERO);
-        log.add(entry(host, log.size() * ENTRY_SPACING_MILLIS, event));
-    }
-
-    private static String lossOf(String host) {
-        return LocalEvent.hostLostKey(host);
+        append(host, new LocalEvent(phase, Event.Kind.ERROR, key, Description.of(key, text), Duration.ZERO));
     }
 
     private void takeOnB(TransitionReason reason) {

@@ -11,12 +11,12 @@ import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -303,6 +303,8 @@ class ClusterFindingsTest {
         // A member is known by both name and address. Of 10.0.0.3 only the address is known.
         cluster.withObject("/agents/1").put("node", "b");
         cluster.withObject("/agents/2").remove("node");
+        cluster.withObject("/agents/1")
+                .put("answeredAt", NOW.minusSeconds(3_600).toString());
 
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .flatExtracting(Finding::remedy)
@@ -415,10 +417,7 @@ class ClusterFindingsTest {
         assertThat(cluster.problems()).hasSize(1);
         assertThat(cluster.findings())
                 .flatExtracting(Finding::remedy)
-                .containsExactly(
-                        "Switch on b and c, or check the cable and that Holdfast runs there.",
-                        "sudo holdfast forget b   # only if it is gone for good",
-                        "sudo holdfast forget c   # only if it is gone for good");
+                .containsExactly("Switch on b and c, or check the cable and that Holdfast runs there.");
     }
 
     @Test
@@ -463,7 +462,8 @@ class ClusterFindingsTest {
         var maintenance = new PlannedWork(/* inMaintenance= */ true, /* members= */ List.of(), /* absent= */ Set.of());
         Finding finding = new Finding(code, "subject", "text", "remedy");
 
-        assertThat(maintenance.applyTo(List.of(finding), TaskMap.EMPTY).isEmpty())
+        assertThat(Triage.ofHost(List.of(finding), maintenance, Optional.empty())
+                        .isEmpty())
                 .isEqualTo(hidden);
     }
 

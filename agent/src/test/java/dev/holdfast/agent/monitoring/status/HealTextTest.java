@@ -27,16 +27,6 @@ class HealTextTest {
     }
 
     @Test
-    void showsNewClusterThatWasForcedWithoutHoldfast() {
-        HostReport report = reportOf("""
-                {"enabled": true, "foreignForce": {"host": "b"}}""");
-
-        assertThat(HealText.formatStatus(report, Instant.EPOCH))
-                .contains("somebody else forced a new cluster on b")
-                .doesNotContain("none on record");
-    }
-
-    @Test
     void toleratesPlanAndReasonOfNewerAgent() {
         HostReport report = reportOf("""
                 {"enabled": true, "plan": "new-action", "reason": "new-reason", "explanation": "something new"}""");

@@ -10,7 +10,6 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Result;
@@ -30,8 +29,6 @@ final class SampleReports {
     static final Instant TIME = Instant.parse("2026-03-01T12:00:00Z");
 
     private static final Map<Result, Long> RESULTS = Map.of(Result.SUCCESS, 2L, Result.FAILURE, 1L);
-    private static final VrrpReport.HookRuns HOOKS =
-            new VrrpReport.HookRuns(/* succeeded= */ 3, /* failed= */ 2, /* dropped= */ 1);
 
     private SampleReports() {}
 
@@ -40,7 +37,7 @@ final class SampleReports {
                 "cube01",
                 "1.2.3",
                 List.of(problem()),
-                new HostReport.Config("/etc/holdfast/holdfast.conf", List.of("a warning")),
+                new HostReport.Config("/etc/holdfast/holdfast.conf"),
                 vrrp(),
                 Optional.of(swarm()),
                 Optional.of(repairs()),
@@ -80,7 +77,7 @@ final class SampleReports {
                 ClusterReport.Agent.responding(Optional.of("10.0.0.2"), sparseHost(), /* clockSkewSeconds= */ 2);
         var unreachable = ClusterReport.Agent.unreachable(Optional.of("10.0.0.3"), Optional.of("cube03"), "no answer")
                 .withUnreachableReason(ClusterReport.UnreachableReason.MAINTENANCE)
-                .withLastAnswer(Optional.of("cube03"), TIME);
+                .withLastAnswer(TIME);
         var holder =
                 new ClusterReport.AddressHolder(List.of("10.0.0.70"), Optional.of("cube01"), Optional.of("cube02"));
         return new ClusterReport(
@@ -109,7 +106,7 @@ final class SampleReports {
     private static VrrpReport vrrp() {
         return new VrrpReport(
                 List.of(instance()),
-                List.of(new VrrpReport.SyncGroup("G1", VrrpState.MASTER, TIME, List.of("VI_1"), HOOKS)),
+                List.of(new VrrpReport.SyncGroup("G1", VrrpState.MASTER, TIME, List.of("VI_1"))),
                 List.of(new ServiceAddress(
                         "10.0.0.53", Optional.of("dns"), List.of("cube01"), List.of("cube01", "cube02"))),
                 Optional.of(TIME),
@@ -133,13 +130,9 @@ final class SampleReports {
                 List.of("10.0.0.70/24"),
                 List.of("10.0.0.71/24"),
                 List.of("10.0.0.70/24", "10.0.0.71/24"),
-                List.of(new InstanceReport.Conflict("10.0.0.70", "02:00:00:00:00:07", TIME, "check the firewall")));
-        var adverts = new InstanceReport.Adverts(
-                Optional.of(new InstanceReport.Skew("10.0.0.2", 40, "40 s ahead")),
-                /* advertsSent= */ 12,
-                /* advertsReceived= */ 34,
-                Map.of("ttl", 5L),
-                List.of(new InstanceReport.Sender("10.0.0.9", "ttl")));
+                List.of(new InstanceReport.Conflict("10.0.0.70", "02:00:00:00:00:07", TIME)));
+        var adverts = new InstanceReport.Adverts(/* advertsSent= */ 12, /* advertsReceived= */ 34, Map.of("ttl", 5L));
+
         var tracker = new InstanceReport.Tracker(
                 "api",
                 TrackerKind.SCRIPT,
@@ -160,8 +153,7 @@ final class SampleReports {
                 List.of("script api"),
                 adverts,
                 Map.of(VrrpState.MASTER, 4L),
-                List.of(tracker),
-                Optional.of(HOOKS));
+                List.of(tracker));
     }
 
     private static SwarmReport swarm() {
@@ -171,7 +163,7 @@ final class SampleReports {
                 Optional.of(ConnectionFault.NOT_RUNNING),
                 Optional.of(TIME.minusSeconds(30)),
                 Optional.of(TIME));
-        var diagnosis = new SwarmReport.NodeDiagnosis("disk-full", "the disk is full");
+
         return new SwarmReport(
                 /* enabled= */ true,
                 poll,
@@ -180,7 +172,6 @@ final class SampleReports {
                 plan("wait"),
                 force(),
                 Optional.of(services()),
-                Optional.of(diagnosis),
                 Map.of("witness-silent", 3L),
                 membership());
     }
@@ -196,26 +187,12 @@ final class SampleReports {
                 List.of(new ForceStatus.ConditionStatus(
                         /* holds= */ false, "A condition.", Optional.of("an objection"))),
                 Optional.of(new ForceStatus.LastForce(TIME, Result.SUCCESS)),
-                Optional.of(new ForeignForce("cube02", TIME.getEpochSecond())),
                 RESULTS,
                 List.of(new ForceStatus.WitnessStatus("gateway", Optional.of("10.0.0.254"), /* answers= */ true)));
     }
 
     private static ServicesReport services() {
-        var outage = new ServicesReport.OutageEstimate(
-                /* running= */ Optional.of(4),
-                /* localContainers= */ Optional.of(2),
-                List.of("cube03"),
-                List.of("web"));
-        var checks = new ServicesReport.Checks(
-                /* total= */ Optional.of(5),
-                /* networkUp= */ Optional.of(true),
-                Optional.of(TIME),
-                List.of("a UDP port"),
-                Optional.of(List.of("db has no task")),
-                /* failed= */ true,
-                Optional.of("wait: an explanation"));
-        return new ServicesReport(/* known= */ true, "a summary", List.of("db"), outage, checks);
+        return new ServicesReport(/* known= */ true, "a summary", List.of("db"), List.of("web"), List.of("a UDP port"));
     }
 
     private static SwarmMembership membership() {
@@ -230,13 +207,13 @@ final class SampleReports {
                 Optional.of("cluster1"),
                 new StateVersion(/* epoch= */ 2, /* index= */ 345),
                 List.of(manager),
-                List.of(new SwarmMembership.Node("n1", Optional.of("cube01"), Optional.of("10.0.0.1"))),
+                List.of(new SwarmMembership.Node(
+                        "n1", Optional.of("cube01"), Optional.of("10.0.0.1"), /* ready= */ true)),
                 Optional.of("cube01 (10.0.0.1:2377)"));
     }
 
     private static RepairReport repairs() {
-        return new RepairReport(
-                List.of(new RepairReport.RuleStatus("rejoin", plan("would-leave"))), Map.of("leave", RESULTS));
+        return new RepairReport(List.of(new RepairReport.RuleStatus("rejoin", plan("would-leave"))));
     }
 
     private static PeersStatus peers() {

@@ -9,6 +9,7 @@ import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.ClusterStatusText;
 import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.PlannedWork;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.peer.PeerLimits;
@@ -17,6 +18,7 @@ import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,8 +40,8 @@ class ClusterStatusCollectorTest {
         String message = PeerCodec.encode(new PeerReply.Status(
                 new PeerReply.Document(status), Instant.now().getEpochSecond() + 600));
         assertThat(message).hasSizeLessThan(PeerLimits.DEFAULT.maxFrameBytes());
-        List<ClusterReport.Agent> others =
-                new ClusterStatusCollector((_, _) -> decode(message), _ -> true).collect(1, List.of(peers));
+        List<ClusterReport.Agent> others = new ClusterStatusCollector((_, _) -> decode(message), _ -> true)
+                .collect(1, List.of(peers), new PlannedWork(/* inMaintenance= */ false, List.of(), Set.of()));
         var local = ClusterReport.Agent.local(
                 Optional.of(Reports.read(Reports.withHostDefaults(Reports.parse("{}")), HostReport.class)));
         return (ObjectNode) JsonCodec.toTree(ClusterReport.of(
@@ -127,6 +129,6 @@ class ClusterStatusCollectorTest {
         assertThat(cluster.toString()).doesNotContain("evil").contains("?[2J");
         assertThat(ClusterStatusText.format(
                         Reports.read(cluster, ClusterReport.class), /* verbose= */ false, Clock.systemUTC()))
-                .contains("b?    do it [other, reported by b]", "holdfast status on b", "now, says b: do that");
+                .contains("b?    do it [other, reported by b]", "holdfast status on b");
     }
 }

@@ -1,32 +1,16 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.reason.Reason;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Generic texts for each {@link FindingCode}: the impact on clients, and the remedy. Alerts and findings from other
+ * What the operator should do, for each {@link FindingCode} and for each {@link Reason} not to force. Alerts and findings from other
  * hosts use these remedies. They are constants because operators paste remedies into a shell, so a remedy must
  * never contain a command that another host supplied.
  */
 public final class Advice {
     private Advice() {}
-
-    /** Describes the impact on clients, or returns empty if the finding does not affect clients directly. */
-    public static Optional<String> impact(Finding finding) {
-        if (!finding.isError() || finding.subject().equals(Finding.SWARM)) {
-            return Optional.empty();
-        }
-        String clients = "Clients of " + finding.subject();
-        if (finding.code().isOutage()) {
-            return Optional.of(clients + " get no answer.");
-        }
-        return switch (finding.code()) {
-            case TWO_MASTERS, ADDRESS_CONFLICT -> Optional.of(clients + " may reach the wrong host.");
-            case SERVICES_DEGRADED, SERVICE_UNREACHED, NETWORK_BROKEN -> Optional.of(clients + " may get no answer.");
-            case DATA_LEFT_BEHIND -> Optional.of(clients + " do not see their earlier data.");
-            default -> Optional.empty();
-        };
-    }
 
     /** Returns the generic remedy, followed by a pointer to the host whose status shows the exact commands. */
     public static String remedy(FindingCode code, String host) {
@@ -42,16 +26,25 @@ public final class Advice {
             case ADVERTS_REFUSED ->
                 "Give the sender the same settings and token, or another virtual router id if it is not your host.";
             case ADVERTS_REWRITTEN -> "Exempt IP protocol 112 from NAT on each host.";
-            case ADVERTS_UNSIGNED -> "Once all hosts have joined, require signatures with sudo holdfast sign.";
+            case ADVERTS_UNSIGNED ->
+                "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have run holdfast join.";
             case NO_MASTER -> "Repair the failing check or interface on at least one host.";
             case NOBODY_TAKES_OVER -> "Bring a second host into service for this address.";
             case INSTANCE_FAULT -> "Repair that check or interface. The host then takes part again by itself.";
-            case CLOCK_SKEW -> "Turn on time synchronisation on all hosts.";
+            case CLOCK_SKEW -> "sudo timedatectl set-ntp true   # on all hosts.";
             case CONFIGURATION, CONFIGURATION_REFUSED -> "Correct the configuration file, and reload it.";
-            case HOOK_FAILED, SCRIPT_FORCES_SWARM, SCRIPT_ADDRESSES_KEEPALIVED -> "Correct or remove that script.";
+            case HOOK_FAILED ->
+                "journalctl -u holdfast | grep hook   # on that host; then correct or remove the script.";
+            case SCRIPT_FORCES_SWARM, SCRIPT_ADDRESSES_KEEPALIVED -> "Correct or remove that script.";
             case ALERTS_FAILING ->
                 "Check that the receiver runs and that its setting is right. Then try it: sudo holdfast alerts test";
-            case HTTP_CLOSED -> "Free that port, or choose another in http.listen.";
+            case ALERTS_MISSING ->
+                "Give all hosts a URL with sudo holdfast set alerts URL, or copy alerts.command into the file of each.";
+            case HOST_NOT_JOINED ->
+                "Install Holdfast there and let it join. If it is gone for good, remove it from the Swarm and from the configuration.";
+            case HTTP_CLOSED ->
+                "sudo ss -ltnp   # on that host; free the port of http.listen, usually 9651, or choose another.";
+            case HOST_SLOW -> "Find out what keeps that host busy, for example with top.";
             case SWARM_NO_LEADER -> "Start the managers that are down, or repair the network between them.";
             case TWO_LEADERS ->
                 "Change nothing in the Swarm. If it stays split, make the smaller half leave and join the other.";
@@ -62,7 +55,8 @@ public final class Advice {
             case DOCKER_DOWN -> "Start Docker on that host.";
             case SWARM_NODE_UNHEALTHY -> "Repair that host's Swarm node, or make it join again.";
             case NODE_DOWN -> "Start that host and its Docker, and check that it reaches the managers on port 2377.";
-            case DUPLICATE_NAME -> "Give the copy another host name, and let it join again.";
+            case DUPLICATE_NAME ->
+                "On the copy, stop Holdfast, change the host name and delete /var/lib/holdfast. Then let it join with --force.";
             case NODE_NOT_REMOVED -> "Demote and remove that node on a manager.";
             case NETWORK_BROKEN ->
                 "If that host is up, allow ports 7946 (TCP and UDP) and 4789 (UDP) between the hosts. If they are open, restart Docker on that host.";
@@ -97,6 +91,44 @@ public final class Advice {
                 "This is a bug in Holdfast. Please report it, with the output of journalctl -u holdfast.";
             default -> "Correct this on the host that reports it.";
         };
+    }
+
+    /** Returns what to do on a host that waits or refuses to force, or empty if that ends by itself or has a finding. */
+    public static Optional<String> remedy(Reason reason) {
+        String healNow = "sudo holdfast heal now";
+        return Optional.ofNullable(
+                switch (reason) {
+                    case SERVICES_RUN,
+                            EXPECTED_BACK,
+                            NEWER_STATE_UNREACHABLE,
+                            BOOT_GRACE,
+                            RETURN_GRACE,
+                            MANAGER_RECENTLY_LOST,
+                            COOLDOWN ->
+                        "If clients get errors and the lost hosts are really off, end the wait with " + healNow;
+                    case POLICY_OBSERVE ->
+                        "Turn healing on with sudo holdfast set policy guarded, or heal once with " + healNow;
+                    case DATA_AT_RISK, DATA_UNKNOWN ->
+                        "If the others stay away and you accept that risk, run " + healNow;
+                    case QUORUM_STILL_POSSIBLE, QUORUM_WITHOUT_US ->
+                        "If no leader appears, stop Docker on the managers that hang (systemctl stop docker.socket docker). They then count as lost.";
+                    case AGENT_NOT_ASKED ->
+                        "Let both hosts join, and open the agents' port (usually 9652). If no agent runs there, run "
+                                + healNow;
+                    case MANAGER_HIDDEN ->
+                        "Ping those hosts in both directions, and open port 2377 (TCP) on all. If their Docker is dead, run "
+                                + healNow;
+                    case NO_WITNESS, WITNESS_IS_SELF, WITNESS_ELSEWHERE, WITNESS_SILENT ->
+                        "Name a device on the Swarm's network that is always on, such as the router: sudo holdfast set witnesses ADDRESS";
+                    case ADVERTISE_ADDRESS_UNKNOWN,
+                            ADVERTISE_ADDRESS_IS_VIP,
+                            ADVERTISE_ADDRESS_NOT_LOCAL,
+                            ADVERTISE_ADDRESS_UNUSABLE ->
+                        "Set swarm.advertise-address to a fixed address of this host.";
+                    case STATE_NOT_SAVED -> "Make that folder writable, or free some space there.";
+                    case AUTOLOCK -> "If you can do without the lock: docker swarm update --autolock=false";
+                    default -> null;
+                });
     }
 
     /** Returns the commands that take a dead host out of the Swarm. The caller has validated the name. */

@@ -73,8 +73,7 @@ final class DockerFindings {
     }
 
     private static List<Finding> noLeader(String title, String detail) {
-        return List.of(new Finding(
-                FindingCode.SWARM_NO_LEADER, Finding.SWARM, title, detail, Advice.remedy(FindingCode.SWARM_NO_LEADER)));
+        return List.of(Finding.of(FindingCode.SWARM_NO_LEADER, Finding.SWARM, title, detail));
     }
 
     private static List<Finding> dockerDown(World world, SwarmSnapshot snapshot, String host) {
@@ -100,10 +99,27 @@ final class DockerFindings {
                         + (master ? "   # to move the address now: sudo holdfast handover" : "")));
     }
 
-    /** Warns if losing one more manager would cost the quorum, except in the obvious case of a single manager. */
+    /** Reports that losing one more manager would cost the quorum. With one or two, the operator has chosen that. */
     private static List<Finding> checkFaultTolerance(World world) {
         Quorum quorum = Quorum.ofReachable(world.managers());
-        if (quorum.members() < 2 || quorum.spareVotes() > 0) {
+        if (quorum.spareVotes() > 0 || world.nodes().size() < 2) {
+            return List.of();
+        }
+        long managers =
+                world.nodes().stream().filter(SwarmNode::isManagerByRole).count();
+        if (managers < 3) {
+            return List.of(new Finding(
+                            FindingCode.NO_MANAGER_MAY_FAIL,
+                            Finding.SWARM,
+                            managers == 2 ? "The Swarm has only two managers" : "The Swarm has only one manager",
+                            managers == 2
+                                    ? "If one fails, the Swarm needs a heal, which restarts the services on the other."
+                                    : "If it fails, Holdfast can't repair the Swarm.",
+                            "For a Swarm that outlasts any one host, make three hosts managers: docker node promote HOST")
+                    .asNote());
+        }
+        if (quorum.members() < 2) {
+            // A force has just removed the others, whose absence is reported already.
             return List.of();
         }
         Finding finding = new Finding(
@@ -111,9 +127,7 @@ final class DockerFindings {
                 Finding.SWARM,
                 "No manager of the Swarm may fail now",
                 quorum.requiredVotes() + " of " + quorum.members() + " are needed, and no more are reachable.",
-                quorum.members() == 2
-                        ? "Add a third manager: join another host, or promote a worker."
-                        : "docker node ls   # bring back an unreachable manager, or add one; aim for three or five");
+                "docker node ls   # bring back an unreachable manager, or add one; aim for three or five");
         // A manager that returns after a force gets its vote back by itself.
         boolean managerReturns = world.nodes().stream()
                 .anyMatch(node -> node.isReady() && node.membership() == SwarmNode.Membership.MANAGER_OUTSIDE);

@@ -48,6 +48,11 @@ public record Finding(
         this(code, subject, title, detail, remedy.lines().toList());
     }
 
+    /** Creates a finding whose remedy is the {@link Advice} for its code. */
+    public static Finding of(FindingCode code, String subject, String title, String detail) {
+        return new Finding(code, subject, title, detail, Advice.remedy(code));
+    }
+
     /** Returns an identifier that is the same on all hosts and stays stable while the texts change. */
     public String key() {
         String key = code.label() + "/" + subject;
@@ -68,28 +73,14 @@ public record Finding(
         return severity != Severity.NOTE;
     }
 
+    /** Returns this finding, followed by the effects that are not folded away. */
+    public Stream<Finding> withVisibleEffects() {
+        return Stream.concat(Stream.of(this), effects.stream().filter(this::leavesVisible));
+    }
+
     /** Returns whether one of the effects tells the operator more than this cause does. The others are folded away. */
     public boolean leavesVisible(Finding effect) {
-        if (flatten()
-                .takeWhile(other -> !other.equals(effect))
-                .anyMatch(earlier -> earlier.text().equals(effect.text()))) {
-            return false;
-        }
-        return switch (effect.code) {
-            case HOST_UNREACHABLE,
-                    DOCKER_DOWN,
-                    WAITS_FOR_HOST,
-                    REPAIR_REFUSED,
-                    HEALING_BLOCKED,
-                    ADDRESS_LABEL_MISPLACED,
-                    ADVERTS_REFUSED,
-                    ADVERTS_REWRITTEN -> true;
-            case SERVICES_DEGRADED ->
-                flatten()
-                        .noneMatch(other ->
-                                other.code == FindingCode.WAITS_FOR_HOST && other.subject.equals(effect.subject));
-            default -> effect.code == code;
-        };
+        return RootCauses.addsTo(this, effect);
     }
 
     /** Returns this finding followed by all its effects, each without nested effects. */

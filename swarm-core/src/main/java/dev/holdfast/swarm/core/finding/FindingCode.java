@@ -26,6 +26,8 @@ public enum FindingCode implements LabelledEnum {
     INSTANCE_FAULT(Severity.WARNING, Scope.HOST),
     /** A host of the cluster does not answer. */
     HOST_UNREACHABLE(Severity.ERROR),
+    /** A host's heartbeats arrive, but its agent answers too late. */
+    HOST_SLOW(Severity.WARNING),
     /** Another agent answers, but this version can't read its reports. If it is a manager's, this host does not heal. */
     AGENT_NOT_UNDERSTOOD(Severity.WARNING),
     /** The Swarm or the configuration names a host whose agent has never answered. */
@@ -175,13 +177,12 @@ public enum FindingCode implements LabelledEnum {
     DOCKER_SOCKET_MISSING(Severity.WARNING, Scope.DOCTOR),
     /** Docker's socket may not be used, or nobody listens there. */
     DOCKER_SOCKET_REFUSED(Severity.ERROR, Scope.DOCTOR),
-    /** With Docker's default snapshot interval, a force may wait for an election. */
-    SNAPSHOT_INTERVAL_LONG(Severity.NOTE, Scope.DOCTOR),
+
     /** A capability is missing without which the agent can't run. */
     CAPABILITY_MISSING(Severity.ERROR, Scope.DOCTOR),
     /** Real-time scheduling is configured but not permitted. */
     REAL_TIME_REFUSED(Severity.WARNING, Scope.DOCTOR),
-    /** Holdfast has detected a fault, and has refused to repair it for over a minute. */
+    /** Holdfast has detected a fault, and refuses to repair it. */
     REPAIR_REFUSED(Severity.WARNING, Scope.HOST),
     /** An internal error keeps the agent from checking for some problems. */
     CHECK_FAILED(Severity.ERROR),
@@ -220,11 +221,6 @@ public enum FindingCode implements LabelledEnum {
     FindingCode(Severity severity, Scope scope) {
         this.severity = severity;
         this.scope = scope;
-    }
-
-    /** Returns whether clients of the subject get no answer for as long as such a finding lasts. */
-    public boolean isOutage() {
-        return this == NO_MASTER || this == ADDRESS_NOT_SERVED || this == WAITS_FOR_HOST;
     }
 
     /** Returns whether the subject is a service that does not work, or only in part. */

@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.OwnNode;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -13,9 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
  * Collects all {@link Finding}s about Docker and the Swarm from one reconciliation round, for the agent's
@@ -24,15 +21,6 @@ import java.util.stream.Collectors;
 public final class Findings {
     /** How long a rule must refuse a repair before that is reported. Most refusals end with an election or restart. */
     private static final Duration REFUSAL_GRACE_PERIOD = Duration.ofMinutes(1);
-
-    /** Every force and its recovery cause these for a while. They are reported if the recovery ends or stalls. */
-    private static final Set<FindingCode> SIDE_EFFECTS_OF_REPAIR = Set.of(
-            FindingCode.DOCKER_DOWN,
-            FindingCode.SWARM_NO_LEADER,
-            FindingCode.SWARM_NODE_UNHEALTHY,
-            FindingCode.NETWORK_BROKEN,
-            FindingCode.SERVICE_UNREACHED,
-            FindingCode.SERVICES_DEGRADED);
 
     private Findings() {}
 
@@ -52,26 +40,18 @@ public final class Findings {
             try {
                 findings.addAll(check.apply(world));
             } catch (RuntimeException e) {
-                findings.add(new Finding(
+                findings.add(Finding.of(
                         FindingCode.CHECK_FAILED,
                         host,
                         "Holdfast can't check for some problems on " + host,
-                        "The reason: " + Plan.internalError(e).explanation() + ".",
-                        Advice.remedy(FindingCode.CHECK_FAILED)));
+                        "The reason: " + Plan.internalError(e).explanation() + "."));
             }
         }
         round.plans()
                 .forEach((rule, plan) -> checkRefusal(rule, plan, world, host).ifPresent(findings::add));
-        Set<String> inessential = world.workload().stream()
-                .flatMap(workload -> workload.services().stream())
-                .filter(service -> !service.isEssential())
-                .map(SwarmService::name)
-                .collect(Collectors.toSet());
-        findings.replaceAll(finding -> finding.code().isServiceFault() && inessential.contains(finding.subject())
-                ? finding.asNote()
-                : finding);
+
         if (Recovery.isHealing(world)) {
-            findings.removeIf(finding -> SIDE_EFFECTS_OF_REPAIR.contains(finding.code()));
+
             findings.add(new Finding(
                     FindingCode.REPAIR_RUNNING,
                     Finding.SWARM,

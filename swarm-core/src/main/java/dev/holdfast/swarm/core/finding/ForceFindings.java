@@ -62,7 +62,7 @@ public final class ForceFindings {
                         blocker.reasonLabel(),
                         host + " could not heal the Swarm if it had to",
                         "The reason: " + blocker.explanation() + ".",
-                        List.of(remedy(blocker.reason()))));
+                        Advice.remedy(blocker.reason()).stream().toList()));
             }
         }
         return findings;
@@ -126,16 +126,5 @@ public final class ForceFindings {
     private static boolean wasForcedManually(World world) {
         Optional<String> forcedHost = world.persistentState().foreignForce().map(ForeignForce::host);
         return forcedHost.isPresent() && forcedHost.equals(world.ownManager().map(Manager::name));
-    }
-
-    private static String remedy(Reason blocker) {
-        return switch (blocker) {
-            case STATE_NOT_SAVED -> "Make that folder writable, or free some space there.";
-            case AUTOLOCK -> "If you can do without the lock: docker swarm update --autolock=false";
-            case NO_WITNESS, WITNESS_IS_SELF, WITNESS_ELSEWHERE, WITNESS_SILENT ->
-                "Name a device on the Swarm's network that is always on, such as the router: sudo holdfast set witnesses ADDRESS";
-            // All remaining blockers concern the advertise address.
-            default -> "Set swarm.advertise-address to a fixed address of this host.";
-        };
     }
 }

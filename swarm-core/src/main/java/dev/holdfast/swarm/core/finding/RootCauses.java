@@ -60,8 +60,9 @@ public final class RootCauses {
         ALWAYS,
         /** The subject of the cause is the whole Swarm. */
         WHOLE_SWARM,
-        /** No other finding has the same code as the cause, so the cause is unambiguous. */
-        IF_ALONE,
+
+        /** The subject of the effect is the whole Swarm. */
+        ON_WHOLE_SWARM,
         /** Both findings have the same subject. */
         SAME_SUBJECT,
         /** The same host reported both findings. */
@@ -78,7 +79,7 @@ public final class RootCauses {
             this(causes, match, Set.of(effects));
         }
 
-        boolean explains(Finding cause, Finding effect, List<Finding> findings) {
+        boolean explains(Finding cause, Finding effect) {
             // Severities are declared from the most severe to the least.
             boolean effectIsMoreSevere = cause.severity().compareTo(effect.severity()) > 0;
             if (!causes.contains(cause.code()) || effectIsMoreSevere) {
@@ -87,14 +88,11 @@ public final class RootCauses {
             return switch (match) {
                 case ALWAYS -> true;
                 case WHOLE_SWARM -> cause.subject().equals(Finding.SWARM);
-                case IF_ALONE -> count(cause.code(), findings) == 1;
+
+                case ON_WHOLE_SWARM -> effect.subject().equals(Finding.SWARM);
                 case SAME_SUBJECT -> cause.subject().equals(effect.subject());
                 case SAME_HOST -> cause.host().equals(effect.host());
             };
-        }
-
-        private static long count(FindingCode code, List<Finding> findings) {
-            return findings.stream().filter(finding -> finding.code() == code).count();
         }
     }
 
@@ -117,17 +115,19 @@ public final class RootCauses {
             // Only one of two hosts with the same name is asked for its status, so the other seems to be missing.
             new Link(Set.of(DUPLICATE_NAME), Match.SAME_SUBJECT, HOST_UNREACHABLE),
             new Link(Set.of(DUPLICATE_NAME), Match.ALWAYS, HOST_NOT_JOINED),
-            // Failures of the Swarm. Lost hosts are listed under the lost leader, although they caused it, because an
-            // entry for each host would bury the main problem.
-            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NO_LEADER),
+            // Failures of the Swarm.
+            new Link(Set.of(TWO_LEADERS), Match.ALWAYS, HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NO_LEADER),
+            new Link(
+                    Set.of(HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NODE_UNHEALTHY), Match.ON_WHOLE_SWARM, SWARM_NO_LEADER),
+            new Link(Set.of(SWARM_NO_LEADER), Match.WHOLE_SWARM, SWARM_NO_LEADER),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, NODE_DOWN, NETWORK_BROKEN),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, HEALING_BLOCKED, WAITS_FOR_HOST, DATA_PINNED, NODE_DRAINED),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, LOST_NODE_SYMPTOMS),
             new Link(Set.of(TWO_LEADERS), Match.ALWAYS, FORCED_BY_OTHERS, CHANGES_MAY_BE_DROPPED),
             new Link(Set.of(WAITS_FOR_HOST), Match.SAME_SUBJECT, SERVICES_DEGRADED),
             new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, NODE_DRAINED),
-            new Link(Set.of(NODE_DOWN), Match.IF_ALONE, WAITS_FOR_HOST, DATA_PINNED),
-            new Link(Set.of(HOST_UNREACHABLE), Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED, NODE_DRAINED),
+            new Link(Set.of(NODE_DOWN), Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED),
+            new Link(HOST_FAILURES, Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED, NODE_DRAINED),
             new Link(Set.of(NODE_DOWN), Match.ALWAYS, LOST_NODE_SYMPTOMS),
             new Link(HOST_FAILURES, Match.ALWAYS, NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN),
             // A manual --force-new-cluster is listed under the damage that it has done.
@@ -151,10 +151,20 @@ public final class RootCauses {
             new Link(Set.of(TWO_MASTERS), Match.ALWAYS, ADDRESS_CONFLICT, ADVERTS_REFUSED, ADVERTS_REWRITTEN),
             new Link(Set.of(HOST_UNREACHABLE, HOST_NOT_JOINED, INSTANCE_FAULT), Match.ALWAYS, NOBODY_TAKES_OVER));
 
+    /** The effects that the remedy of their cause does not cure. They stay visible, and keep their own remedy. */
+    private static final Set<FindingCode> OBSTACLES = Set.of(
+            SWARM_NO_LEADER,
+            DOCKER_DOWN,
+            REPAIR_REFUSED,
+            HEALING_BLOCKED,
+            ADDRESS_LABEL_MISPLACED,
+            ADVERTS_REFUSED,
+            ADVERTS_REWRITTEN);
+
     private RootCauses() {}
 
     /**
-     * Returns the root causes, errors first, each with its effects attached. If several hosts report the same
+     * Returns the root causes, errors first and those of single services last, each with its effects attached. If several hosts report the same
      * finding, only the first host's report is kept.
      */
     public static List<Finding> group(List<Finding> reported) {
@@ -166,7 +176,8 @@ public final class RootCauses {
         return findings.stream()
                 .filter(finding -> !causeByEffect.containsKey(finding))
                 .map(finding -> attachEffects(finding, effectsByRoot.getOrDefault(finding, List.of())))
-                .sorted(Comparator.comparing(Finding::severity))
+                .sorted(Comparator.comparing(Finding::severity)
+                        .thenComparing(cause -> cause.code().isServiceFault()))
                 .toList();
     }
 
@@ -198,32 +209,41 @@ public final class RootCauses {
         return findRoot(cause, causeByEffect).equals(effect);
     }
 
-    /** Attaches the effects to their cause, and removes the remedies that would mislead the operator. */
+    /** Attaches the effects to their cause. The remedy of the cause replaces theirs. */
     private static Finding attachEffects(Finding cause, List<Finding> effects) {
-        if (cause.code() == TWO_LEADERS || cause.code() == DUPLICATE_NAME) {
-            // Each half of a split Swarm considers the other half lost, so the remedies of the effects are harmful.
-            // Likewise, a host that its clone hides must not be forgotten.
-            return cause.withEffects(
-                    effects.stream().map(effect -> effect.withRemedy(List.of())).toList());
-        }
-        Optional<Finding> lostHost = Stream.concat(Stream.of(cause), effects.stream())
-                .filter(finding -> finding.code() == HOST_UNREACHABLE && finding.isError())
-                .findFirst();
-        if (lostHost.isEmpty()) {
-            return cause.withEffects(effects);
-        }
-        // Bringing the lost hosts back resolves all effects, so that remedy replaces the others.
-        List<Finding> trimmedEffects =
-                effects.stream().map(RootCauses::dropRedundantRemedy).toList();
-        return cause.withRemedy(lostHost.get().remedy()).withEffects(trimmedEffects);
+        // Each half of a split Swarm considers the other half lost, so all remedies of the effects are harmful.
+        // Likewise, a host that its clone hides must not be forgotten.
+        boolean misleads = cause.code() == TWO_LEADERS || cause.code() == DUPLICATE_NAME;
+        return cause.withEffects(effects.stream()
+                .map(effect -> !misleads
+                                && (OBSTACLES.contains(effect.code())
+                                        || (effect.code() == cause.code()
+                                                && !effect.remedy().equals(cause.remedy())))
+                        ? effect
+                        : effect.withRemedy(List.of()))
+                .toList());
     }
 
-    /** Removes the remedy of an effect, unless the operator needs it when the lost hosts cannot be brought back. */
-    private static Finding dropRedundantRemedy(Finding effect) {
+    /** Returns whether an effect tells the operator more than its cause and the effects before it do. */
+    static boolean addsTo(Finding cause, Finding effect) {
+        if (cause.flatten()
+                .takeWhile(other -> !other.equals(effect))
+                .anyMatch(earlier -> earlier.text().equals(effect.text()))) {
+            return false;
+        }
         return switch (effect.code()) {
-            case WAITS_FOR_HOST, HEALING_BLOCKED, DOCKER_DOWN -> effect;
-            default -> effect.withRemedy(List.of());
+            case HOST_UNREACHABLE, WAITS_FOR_HOST -> true;
+            case SERVICES_DEGRADED -> !has(cause, WAITS_FOR_HOST, effect.subject());
+            case SERVICE_UNREACHED ->
+                (HOST_FAILURES.contains(cause.code()) || cause.code() == NODE_DOWN)
+                        && !has(cause, SERVICES_DEGRADED, effect.subject());
+            default -> OBSTACLES.contains(effect.code()) || effect.code() == cause.code();
         };
+    }
+
+    private static boolean has(Finding cause, FindingCode code, String subject) {
+        return cause.flatten()
+                .anyMatch(other -> other.code() == code && other.subject().equals(subject));
     }
 
     /**
@@ -233,7 +253,7 @@ public final class RootCauses {
     private static Stream<Finding> possibleCauses(Finding effect, List<Finding> findings) {
         Stream<Finding> linked = LINKS.stream()
                 .filter(link -> link.effects().contains(effect.code()))
-                .flatMap(link -> findings.stream().filter(cause -> link.explains(cause, effect, findings)));
+                .flatMap(link -> findings.stream().filter(cause -> link.explains(cause, effect)));
         Stream<Finding> earlierDuplicates = findings.stream()
                 .takeWhile(other -> !other.equals(effect))
                 .filter(other -> isSameFailure(other, effect));

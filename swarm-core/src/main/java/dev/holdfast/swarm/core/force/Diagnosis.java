@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /**
  * A problem of this Swarm node that needs a manual repair, with the shell commands for the operator. Neither waiting
- * nor a force alone fixes such a problem. A diagnosis appears in the status and the log, and keeps this host from
+ * nor a force alone fixes such a problem. A diagnosis becomes a finding, and keeps this host from
  * healing.
  *
  * @param reason the kind of problem

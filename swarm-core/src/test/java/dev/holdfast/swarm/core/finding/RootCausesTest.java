@@ -9,6 +9,7 @@ import static dev.holdfast.swarm.core.finding.FindingCode.HEALING_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOOK_FAILED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
+import static dev.holdfast.swarm.core.finding.FindingCode.NETWORK_BROKEN;
 import static dev.holdfast.swarm.core.finding.FindingCode.NOBODY_TAKES_OVER;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DRAINED;
@@ -44,12 +45,12 @@ class RootCausesTest {
     @ParameterizedTest
     @CsvSource({
         // cause, subject of the cause, effect, remedies that each effect keeps
-        "NODE_DOWN, m2, WAITS_FOR_HOST, 1",
+        "NODE_DOWN, m2, WAITS_FOR_HOST, 0",
         "TWO_LEADERS, swarm, WAITS_FOR_HOST, 0",
-        "SERVICE_UNREACHED, web, PORTS_UNREACHABLE, 1",
+        "SERVICE_UNREACHED, web, REPAIR_REFUSED, 1",
         "HOST_UNREACHABLE, m1, DATA_PINNED, 0"
     })
-    void keepsRemediesOfEffectsUnlessSwarmIsSplitOrHostIsLost(
+    void keepsOnlyTheRemediesOfObstaclesAmongTheEffects(
             FindingCode cause, String subject, FindingCode effect, int expectedRemedies) {
         List<Finding> grouped = RootCauses.group(List.of(
                 new Finding(effect, "db", "", "do this"),
@@ -62,7 +63,7 @@ class RootCausesTest {
     }
 
     @Test
-    void doesNotGuessCauseWhenTwoNodesAreDown() {
+    void listsServicesUnderTheFirstOfTwoNodesThatAreDown() {
         List<Finding> grouped = RootCauses.group(List.of(
                 finding(NODE_DOWN, "m2"),
                 finding(NODE_DOWN, "m1"),
@@ -73,10 +74,16 @@ class RootCausesTest {
         assertThat(grouped)
                 .map(root -> root.flatten().map(Finding::key).toList())
                 .containsExactly(
-                        List.of("node-down/m2"),
-                        List.of("node-down/m1", "node-drained/m1"),
-                        List.of("waits-for-host/db", "services-degraded/db"),
-                        List.of("data-pinned/cache"));
+                        List.of("node-down/m2", "data-pinned/cache", "services-degraded/db", "waits-for-host/db"),
+                        List.of("node-down/m1", "node-drained/m1"));
+    }
+
+    @Test
+    void listsFailingServicesAfterOtherErrors() {
+        List<Finding> grouped =
+                RootCauses.group(List.of(finding(SERVICES_DEGRADED, "web"), finding(NETWORK_BROKEN, "m1")));
+
+        assertThat(grouped).extracting(Finding::code).containsExactly(NETWORK_BROKEN, SERVICES_DEGRADED);
     }
 
     /** An expected root cause, with the number of effects that are grouped under it. */
@@ -113,7 +120,7 @@ class RootCausesTest {
                                 finding(NOBODY_TAKES_OVER, "vip"),
                                 reportedBy("a", SWARM_NO_LEADER, "swarm"),
                                 reportedBy("a", HEALING_BLOCKED, "x")),
-                        List.of(new Root("swarm-no-leader/swarm", /* effects= */ 4))),
+                        List.of(new Root("host-unreachable/b", /* effects= */ 4))),
                 Arguments.of(
                         "the Swarm has two leaders",
                         List.of(

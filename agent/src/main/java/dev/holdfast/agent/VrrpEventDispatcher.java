@@ -1,10 +1,11 @@
-package dev.holdfast.agent.monitoring.history;
+package dev.holdfast.agent;
 
 import dev.holdfast.agent.failover.notify.NotifyEvent;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.Trackers;
 import dev.holdfast.agent.failover.vrrp.MasterStateTracker;
 import dev.holdfast.agent.failover.vrrp.ServiceRouters;
+import dev.holdfast.agent.monitoring.history.AddressMove;
 import dev.holdfast.agent.runtime.log.LogRateLimiter;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * forwards transitions to the hooks, the history and healing. It runs on the VRRP event loop, so nothing here
  * may block.
  */
-public final class VrrpEventDispatcher implements EngineListener {
+final class VrrpEventDispatcher implements EngineListener {
     private static final Logger LOG = LoggerFactory.getLogger(VrrpEventDispatcher.class);
 
     private final Map<RouterId, VrrpState> states = new ConcurrentHashMap<>();
@@ -48,7 +49,7 @@ public final class VrrpEventDispatcher implements EngineListener {
      * @param onTransition receives each transition of an instance or a sync group
      * @param onRivalGone is called when a competing MASTER has stepped down and this host remains MASTER
      */
-    public VrrpEventDispatcher(
+    VrrpEventDispatcher(
             Consumer<AddressMove> history,
             MasterStateTracker mastership,
             Trackers trackers,
@@ -62,12 +63,12 @@ public final class VrrpEventDispatcher implements EngineListener {
     }
 
     /** Returns the instance's current effective priority. */
-    public int priority(InstanceSpec instance) {
+    int priority(InstanceSpec instance) {
         return trackers.effectivePriority(instance.name(), instance.priority()).priority();
     }
 
     /** Returns the state that the instance last entered. */
-    public VrrpState state(InstanceSpec instance) {
+    VrrpState state(InstanceSpec instance) {
         return states.getOrDefault(instance.id(), VrrpState.INIT);
     }
 
@@ -124,7 +125,7 @@ public final class VrrpEventDispatcher implements EngineListener {
     }
 
     /** Returns the state that the sync group last entered. */
-    public VrrpState groupState(String group) {
+    VrrpState groupState(String group) {
         return groups.getOrDefault(group, VrrpState.INIT);
     }
 

@@ -1,0 +1,240 @@
+package dev.holdfast.agent.monitoring.problems;
+
+import dev.holdfast.agent.monitoring.problems.Problem.Stage;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.Presence;
+import dev.holdfast.agent.monitoring.status.SwarmReport;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Decides when a problem starts and ends. It takes each {@link ClusterReport} and the time, and moves every
+ * {@link Problem} through its {@link Stage}s. It does no I/O and is not thread-safe.
+ *
+ * <p>Reports are five seconds apart, so the short delays end one second before a report.
+ */
+public final class ProblemTracker {
+
+    /** How long a host must be unheard. It outlasts the restart of an agent. */
+    private static final Duration HOST_DELAY = Duration.ofSeconds(14);
+
+    /** The delay for errors, which outlasts an election, a typical deployment, or Docker's first health check. */
+    private static final Duration ERROR_DELAY = Duration.ofSeconds(39);
+
+    /** The delay for warnings. It is also how long a Swarm may need after a change, and errors get it meanwhile. */
+    private static final Duration LONG_DELAY = Duration.ofMinutes(2);
+
+    /** How long a problem must be gone to be resolved. A shorter gap does not restart its delay either. */
+    private static final Duration RESOLVE_DELAY = Duration.ofSeconds(29);
+
+    /** How long after its end a problem is not yet trusted to stay away. */
+    private static final Duration PROBATION = Duration.ofSeconds(59);
+
+    /** The same after a relapse, so that a fault that comes and goes counts as one incident. */
+    private static final Duration LONG_PROBATION = Duration.ofMinutes(5);
+
+    /** Bounds the memory, because other hosts choose the subjects of their findings. */
+    private static final int MAX_PROBLEMS = 2_000;
+
+    private final Map<String, Problem> problems = new LinkedHashMap<>();
+
+    /** The state of each host and of its Docker in the latest report. */
+    private Map<String, HostState> hostStates = Map.of();
+
+    /** When those last changed, or a repair last ran. The first report counts as a change. */
+    private Optional<Timestamp> disturbedAt = Optional.empty();
+
+    private record HostState(boolean answers, boolean inMaintenance, Optional<SwarmState> docker) {}
+
+    /** Advances all problems with the latest report. */
+    public Problems update(ClusterReport report, Timestamp now) {
+        Presence presence = report.presence();
+        trackDisturbances(report, now);
+        Map<String, Problem> reported = new LinkedHashMap<>();
+        for (Finding cause : report.problems()) {
+            // Of several findings for one problem, the visible one speaks for it.
+            Stream.concat(cause.withVisibleEffects(), cause.effects().stream())
+                    // An alarm that has become a note ends, unless it only waits for planned work.
+                    .filter(finding -> finding.isProblem() || presence.hasPlannedWork())
+                    .map(finding -> observe(finding, cause, presence, now))
+                    .forEach(problem -> reported.putIfAbsent(problem.key(), problem));
+        }
+        problems.forEach((key, problem) -> reported.computeIfAbsent(key, _ -> miss(problem, report, now)));
+        List<Transition> transitions = reported.values().stream()
+                .filter(problem -> problem.isFiring() != wasFiring(problem.key()))
+                .map(problem -> describe(problem, presence, now))
+                .toList();
+        problems.clear();
+        reported.values().stream()
+                .filter(problem -> !isForgotten(problem, now))
+                .limit(MAX_PROBLEMS)
+                .forEach(problem -> problems.put(problem.key(), problem));
+        List<Problem> current = problems.values().stream()
+                .filter(problem -> !problem.isGoneFor(problem.relapse() ? LONG_PROBATION : PROBATION, now))
+                .sorted(Comparator.comparing(problem -> problem.finding().severity()))
+                .toList();
+        return new Problems(
+                report,
+                current,
+                transitions,
+                !presence.lacksReports() && !presence.hasBrokenLink() && areServicesKnown(report));
+    }
+
+    private void trackDisturbances(ClusterReport report, Timestamp now) {
+        Map<String, HostState> states = new HashMap<>();
+        for (ClusterReport.Agent agent : report.agents()) {
+            Optional<SwarmState> docker =
+                    agent.swarm().flatMap(swarm -> swarm.lastPoll().state());
+            states.put(agent.name(), new HostState(agent.isResponding(), agent.isInMaintenance(), docker));
+        }
+        if (!states.equals(hostStates) || report.has(FindingCode.REPAIR_RUNNING)) {
+            disturbedAt = Optional.of(now);
+        }
+        hostStates = states;
+    }
+
+    private boolean wasFiring(String key) {
+        return problems.containsKey(key) && problems.get(key).isFiring();
+    }
+
+    /** Advances a problem that the report has. */
+    private Problem observe(Finding finding, Finding cause, Presence presence, Timestamp now) {
+        Optional<Problem> before = Optional.ofNullable(problems.get(Problem.key(finding.code(), finding.subject())));
+        Stage stage = before.map(Problem::stage).orElse(Stage.MUTED);
+        boolean relapse =
+                stage == Stage.RESOLVED || before.filter(Problem::relapse).isPresent();
+        Optional<Timestamp> lostAt = Optional.of(finding.subject())
+                .filter(_ -> finding.code() == FindingCode.HOST_UNREACHABLE)
+                .flatMap(presence::findLossOf)
+                .map(time -> now.minus(time.until(presence.now())));
+        // An effect outlasts its cause by some seconds, so its delay starts only when it is no longer muted.
+        Timestamp since = before.filter(_ -> stage == Stage.PENDING || stage == Stage.FIRING)
+                .map(Problem::since)
+                .orElse(now);
+        Timestamp began = Timestamp.earlier(since, lostAt.orElse(now));
+        // A problem that fires stays what it was while planned work makes a note of it.
+        if (stage == Stage.FIRING && !finding.isProblem()) {
+            return before.orElseThrow().absent(Optional.empty());
+        }
+        Problem problem = new Problem(finding, cause, stage, began, /* present= */ true, Optional.empty(), relapse);
+        if (problem.isFiring()) {
+            return problem;
+        }
+        if (isMuted(problem, presence)) {
+            return problem.inStage(Stage.MUTED);
+        }
+        Duration delay = lostAt.isPresent() ? HOST_DELAY : delayOf(problem, presence, now);
+        return problem.inStage(began.hasReachedAge(delay, now) ? Stage.FIRING : Stage.PENDING);
+    }
+
+    /** An effect is told only if it is an error that adds to its cause, or a refusal that needs the operator. */
+    private static boolean isMuted(Problem problem, Presence presence) {
+        Finding finding = problem.finding();
+        if (!finding.isProblem() || presence.isCutOff()) {
+            // To a host that is cut off, everything looks broken.
+            return !finding.isProblem() || finding.code() != FindingCode.HOST_UNREACHABLE;
+        }
+        boolean matters = finding.isError() || finding.code() == FindingCode.REPAIR_REFUSED;
+        return problem.isEffect() && !(matters && problem.cause().leavesVisible(finding));
+    }
+
+    private Duration delayOf(Problem problem, Presence presence, Timestamp now) {
+        Finding finding = problem.finding();
+        boolean causeFires = problem.isEffect()
+                && wasFiring(Problem.key(problem.cause().code(), problem.cause().subject()));
+        // A change in the cluster does not explain a fault of one host, such as a wrong file.
+        boolean recovering = finding.code().scope() != FindingCode.Scope.HOST
+                && disturbedAt
+                        .filter(time -> time.isYoungerThan(LONG_DELAY, now))
+                        .isPresent();
+        Duration usual = finding.isError() && !recovering ? ERROR_DELAY : LONG_DELAY;
+        return switch (finding.code()) {
+            // Waiting can't cure these while the hosts are down.
+            case SWARM_NO_LEADER, REPAIR_REFUSED ->
+                causeFires && (presence.missesMajority() || presence.missesAllManagers()) ? Duration.ZERO : usual;
+            // A service waits for a living host if that was drained, which may come before its maintenance.
+            case WAITS_FOR_HOST -> causeFires ? Duration.ZERO : LONG_DELAY;
+            // The host is heard in some way, or this agent has just started and has yet to hear it.
+            case HOST_UNREACHABLE -> LONG_DELAY;
+            default -> usual;
+        };
+    }
+
+    /** Advances a problem that the report lacks. */
+    private static Problem miss(Problem problem, ClusterReport report, Timestamp now) {
+        if (problem.isFiring() && !canMeasure(problem.finding(), report)) {
+            return problem.absent(Optional.empty());
+        }
+        Problem gone = problem.absent(problem.goneSince().or(() -> Optional.of(now)));
+        return gone.isFiring() && gone.isGoneFor(RESOLVE_DELAY, now) ? gone.inStage(Stage.RESOLVED) : gone;
+    }
+
+    private static boolean isForgotten(Problem problem, Timestamp now) {
+        return switch (problem.stage()) {
+            case MUTED -> !problem.present();
+            // A host that is only away for moments is still on probation.
+            case PENDING ->
+                problem.isGoneFor(
+                        problem.finding().code() == FindingCode.HOST_UNREACHABLE ? PROBATION : RESOLVE_DELAY, now);
+            case FIRING -> false;
+            case RESOLVED -> problem.isGoneFor(LONG_PROBATION, now);
+        };
+    }
+
+    /** Returns whether the report would have the finding if it were still true. */
+    private static boolean canMeasure(Finding finding, ClusterReport report) {
+        Presence presence = report.presence();
+        boolean reporterAnswers = report.agents().stream()
+                .noneMatch(agent -> !agent.isResponding() && finding.host().equals(Optional.of(agent.name())));
+        return !presence.isCutOff()
+                && switch (finding.code()) {
+                    case HOST_UNREACHABLE, HOST_SLOW, NO_MASTER -> true;
+                    case DOCKER_DOWN -> reporterAnswers;
+                    case SWARM_NO_LEADER, REPAIR_REFUSED -> !isLeaderless(report);
+                    case TWO_MASTERS, TWO_LEADERS -> !presence.lacksReports();
+                    default ->
+                        areServicesKnown(report) && (finding.isError() ? reporterAnswers : !presence.lacksReports());
+                };
+    }
+
+    private static boolean areServicesKnown(ClusterReport report) {
+        return !isLeaderless(report)
+                && !report.has(FindingCode.SERVICES_UNKNOWN)
+                && !report.has(FindingCode.REPAIR_RUNNING);
+    }
+
+    /** Returns whether there is a Swarm, and no host can list its nodes and services now. */
+    private static boolean isLeaderless(ClusterReport report) {
+        boolean hasManager = report.presence().views().anyMatch(SwarmReport::isManager);
+        return !report.presence().hasLeader()
+                && (hasManager || report.has(FindingCode.SWARM_NO_LEADER) || report.has(FindingCode.DOCKER_DOWN));
+    }
+
+    private static Transition describe(Problem problem, Presence presence, Timestamp now) {
+        Finding finding = problem.finding();
+        if (problem.isFiring()) {
+            return new Transition(problem, finding.title(), now.since(problem.since()));
+        }
+        // Any other end may also mean that the operator has accepted the fault, or has removed its subject.
+        String title = "The " + (finding.isError() ? "alarm" : "warning") + " \"" + finding.title() + "\" ends";
+        if (finding.code() == FindingCode.HOST_UNREACHABLE
+                && presence.reports().anyMatch(host -> host.node().equals(finding.subject()))) {
+            title = finding.subject() + " is back";
+        } else if (finding.code() == FindingCode.SWARM_NO_LEADER
+                && finding.subject().equals(Finding.SWARM)
+                && presence.hasLeader()) {
+            title = "The Swarm has a leader again";
+        }
+        return new Transition(problem, title, now.since(problem.goneSince().orElse(now)));
+    }
+}

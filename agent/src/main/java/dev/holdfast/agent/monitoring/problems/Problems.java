@@ -1,0 +1,54 @@
+package dev.holdfast.agent.monitoring.problems;
+
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import java.util.List;
+
+/**
+ * The state of the {@link ProblemTracker} after one report.
+ *
+ * @param all the problems that are open or have only just ended, errors and causes first
+ * @param transitions what has started or ended with this report
+ * @param measured whether all hosts and services were checked, so that no problem can be hidden
+ */
+public record Problems(ClusterReport report, List<Problem> all, List<Transition> transitions, boolean measured) {
+
+    /** Returns the problems that fire, apart from those that are about to be resolved. */
+    public List<Problem> firing() {
+        return all.stream()
+                .filter(problem -> problem.isFiring() && problem.goneSince().isEmpty())
+                .toList();
+    }
+
+    /** Returns whether no problem is about to fire, and neither a repair nor the start of services is under way. */
+    public boolean isSettled() {
+        return all.stream().noneMatch(problem -> problem.stage() == Problem.Stage.PENDING)
+                && !report.has(FindingCode.REPAIR_RUNNING)
+                && !report.has(FindingCode.SERVICES_UNKNOWN);
+    }
+
+    /** Returns whether the problems are settled, and none has ended so recently that it may come back. */
+    public boolean isStable() {
+        return isSettled()
+                && all.stream().allMatch(problem -> problem.goneSince().isEmpty());
+    }
+
+    public boolean hasErrors() {
+        return firing().stream().map(Problem::finding).anyMatch(Finding::isError);
+    }
+
+    /** Returns whether it is known that no error is left. */
+    public boolean isAllClear() {
+        return measured && isStable() && !hasErrors();
+    }
+
+    /** Returns the state as if there were no problem with that code. */
+    public Problems without(FindingCode code) {
+        return new Problems(
+                report,
+                all.stream().filter(problem -> problem.finding().code() != code).toList(),
+                transitions,
+                measured);
+    }
+}

@@ -1,0 +1,37 @@
+package dev.holdfast.agent.monitoring.problems;
+
+import dev.holdfast.agent.runtime.text.HostCommands;
+import dev.holdfast.agent.runtime.text.Printable;
+import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The start or the end of a problem, for the log and the history.
+ *
+ * @param title the statement of what has happened, without a final period
+ * @param age how long ago it happened; the tracker confirms a change only after a delay
+ */
+public record Transition(Problem problem, String title, Duration age) {
+
+    public boolean isStart() {
+        return problem.isFiring();
+    }
+
+    /** Returns the sentences that follow the title of a start. Those about a lost host only guess at the reason. */
+    public Optional<String> detail() {
+        return problem.finding()
+                .detail()
+                .filter(_ -> isStart() && problem.finding().code() != FindingCode.HOST_UNREACHABLE);
+    }
+
+    /** Returns the line for the log. */
+    public String logLine() {
+        String text = isStart()
+                ? "Problem: " + title + "." + TextFormat.prefixIfPresent(" ", detail())
+                : "Problem over, " + TextFormat.duration(age) + " ago: " + title + ".";
+        return Printable.line(HostCommands.adapt(text)) + " ["
+                + problem.finding().code().label() + "]";
+    }
+}

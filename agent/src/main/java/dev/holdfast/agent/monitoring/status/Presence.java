@@ -1,0 +1,214 @@
+package dev.holdfast.agent.monitoring.status;
+
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
+import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
+import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Decides whether a host is there, and whether this host is cut off. A host that is heard in any way is slow or
+ * unreachable, and never down.
+ *
+ * @param agents the result of polling each host, this host first
+ */
+public record Presence(List<Agent> agents, Instant now) {
+
+    private static final long HEARD_WITHIN_SECONDS = KnownPeers.PRESENCE_TIMEOUT.toSeconds();
+
+    /** Returns the entry of a peer that has delivered no report, explained by planned work or by its heartbeats. */
+    public static Agent withoutReport(PeersStatus.Peer peer, String error, PlannedWork planned, Instant now) {
+        Agent agent = Agent.unreachable(peer.host(), peer.name(), error);
+        Agent dated = peer.heardSecondsAgo()
+                .map(age -> agent.withLastAnswer(now.minusSeconds(age).truncatedTo(ChronoUnit.SECONDS)))
+                .orElse(agent);
+        if (planned.isInMaintenance(agent.name())) {
+            return dated.withUnreachableReason(UnreachableReason.MAINTENANCE);
+        }
+        if (planned.absent().contains(agent.name())) {
+            return dated.withUnreachableReason(UnreachableReason.EXPECTED_BACK);
+        }
+        if (peer.connected() && peer.hasReportedWithin(HEARD_WITHIN_SECONDS)) {
+            return dated.withUnreachableReason(UnreachableReason.SLOW);
+        }
+        // Its heartbeats arrive over its own connection, but this host cannot connect to it.
+        return peer.isReporting() ? dated.withUnreachableReason(UnreachableReason.ONE_WAY) : dated;
+    }
+
+    public Agent self() {
+        return agents.getFirst();
+    }
+
+    /** Returns the members that neither answer nor are slow, whether that is planned or not. */
+    private Stream<Agent> silent() {
+        return agents.stream()
+                .filter(agent -> !agent.isResponding() && agent.isMember())
+                .filter(agent -> !agent.isUnreachableBecause(
+                        UnreachableReason.SLOW, UnreachableReason.NOT_UNDERSTOOD, UnreachableReason.NOT_STARTED));
+    }
+
+    /** Returns the silent members that are not away on purpose, sorted by name. */
+    public List<Agent> lost() {
+        return silent().filter(agent -> !isExcused(agent))
+                .sorted(Comparator.comparing(Agent::name))
+                .toList();
+    }
+
+    /** Returns the lost hosts of which there is no sign of life. */
+    public List<Agent> down() {
+        return lost().stream().filter(agent -> findSignOfLife(agent).isEmpty()).toList();
+    }
+
+    /** Returns whether the host is away on purpose. A reboot that costs the quorum is no longer excused. */
+    boolean isExcused(Agent agent) {
+        return agent.isUnreachableBecause(UnreachableReason.MAINTENANCE)
+                || (agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK) && (hasLeader() || !missesMajority()));
+    }
+
+    /** Returns a sentence on how a silent host is still heard, or empty if it is not. */
+    Optional<String> findSignOfLife(Agent agent) {
+        if (agent.isUnreachableBecause(UnreachableReason.ONE_WAY)) {
+            return Optional.of("It reported a moment ago.");
+        }
+        if (isHeardAsMaster(agent)) {
+            return Optional.of("It was MASTER a moment ago.");
+        }
+        if (findHostWithLeader()
+                .flatMap(Agent::swarm)
+                .filter(swarm -> swarm.membership().reaches(agent))
+                .isPresent()) {
+            return Optional.of("Docker still lists it as reachable.");
+        }
+        return reports()
+                .filter(other -> other.peers().agents().stream()
+                        .anyMatch(peer -> peer.isReporting() && peer.name().equals(agent.node())))
+                .findFirst()
+                .map(other -> other.node() + " hears it.");
+    }
+
+    boolean isHeardAsMaster(Agent agent) {
+        return self().instances().stream()
+                // An instance in FAULT still remembers the last MASTER, which may be gone.
+                .filter(instance -> instance.state() != VrrpState.FAULT)
+                .flatMap(instance -> instance.master().stream())
+                .anyMatch(master -> agent.address().equals(Optional.of(master.address())));
+    }
+
+    /** Returns since when a host has been down, or this host has been cut off. Empty if that is not known. */
+    public Optional<Instant> findLossOf(String host) {
+        Stream<Agent> unheard = isCutOff()
+                ? lost().stream()
+                : down().stream().filter(agent -> agent.name().equals(host));
+        return unheard.flatMap(agent -> agent.answeredAt().stream()).max(Comparator.naturalOrder());
+    }
+
+    /** Returns whether at least half of the hosts are lost, so that the fault may well be on this side. */
+    public boolean isMinority() {
+        return lost().size() >= reports().count();
+    }
+
+    /** Returns whether this host is in the minority, and its link is down or none of its witnesses answers. */
+    public boolean isCutOff() {
+        List<ForceStatus.WitnessStatus> witnesses =
+                views().flatMap(swarm -> swarm.force().witnesses().stream()).toList();
+        boolean witnessesSilent =
+                !witnesses.isEmpty() && witnesses.stream().noneMatch(ForceStatus.WitnessStatus::answers);
+        boolean linkDown = self().status().filter(HostReport::linkDown).isPresent();
+        return (linkDown || witnessesSilent) && isMinority();
+    }
+
+    /** Returns whether a manager misses enough others to lose the quorum. Only Docker can tell whether it has. */
+    public boolean missesMajority() {
+        return views().filter(swarm -> !swarm.is(SwarmState.WORKER))
+                .map(swarm -> swarm.membership().managers())
+                .anyMatch(managers ->
+                        !managers.isEmpty() && !new Quorum(managers.size(), countRemaining(managers)).hasMajority());
+    }
+
+    /** Returns whether only workers are left. */
+    public boolean missesAllManagers() {
+        return views().allMatch(swarm -> swarm.is(SwarmState.WORKER) || swarm.is(SwarmState.INACTIVE))
+                && views().map(swarm -> swarm.membership().managers())
+                        .anyMatch(managers -> !managers.isEmpty()
+                                && managers.stream()
+                                        .allMatch(manager ->
+                                                down().stream().anyMatch(agent -> agent.hostsNode(manager.toNode()))));
+    }
+
+    private int countRemaining(List<SwarmMembership.ManagerStatus> managers) {
+        return (int) managers.stream()
+                .filter(manager -> silent().noneMatch(agent -> agent.hostsNode(manager.toNode())))
+                .count();
+    }
+
+    /** Returns whether Docker on some host has just named a leader. */
+    public boolean hasLeader() {
+        return findHostWithLeader().isPresent();
+    }
+
+    /** Returns whether the report of a host in service is missing, so that its problems are unknown. */
+    public boolean lacksReports() {
+        return agents.stream()
+                .anyMatch(agent -> agent.isMember()
+                        && !agent.isResponding()
+                        && !agent.isUnreachableBecause(UnreachableReason.MAINTENANCE, UnreachableReason.NOT_STARTED));
+    }
+
+    /** Returns whether a host that answers here can't be reached from another one, which then has it as a problem. */
+    public boolean hasBrokenLink() {
+        return reports()
+                .flatMap(host -> host.peers().agents().stream())
+                .anyMatch(peer -> peer.member()
+                        && !peer.connected()
+                        && reports().anyMatch(host -> peer.name().equals(Optional.of(host.node()))));
+    }
+
+    /** Returns whether a host is in maintenance, or away for a reboot or an upgrade. */
+    public boolean hasPlannedWork() {
+        return agents.stream()
+                .anyMatch(agent ->
+                        agent.isInMaintenance() || agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK));
+    }
+
+    /** Returns the reports of the hosts that answer. */
+    public Stream<HostReport> reports() {
+        return agents.stream().flatMap(agent -> agent.status().stream());
+    }
+
+    /** Returns the Swarm as each of those hosts sees it. */
+    public Stream<SwarmReport> views() {
+        return agents.stream().flatMap(agent -> agent.swarm().stream());
+    }
+
+    /** Returns the first host whose Docker has just named a leader. */
+    Optional<Agent> findHostWithLeader() {
+        return agents.stream()
+                .filter(agent -> agent.freshSwarm(now)
+                        .flatMap(swarm -> swarm.membership().leader())
+                        .isPresent())
+                .findFirst();
+    }
+
+    /** Returns the view of the host that decides whether to heal, once its Docker has said that there is no leader. */
+    public Optional<Agent> findHealer() {
+        return agents.stream()
+                .filter(agent -> agent.swarm()
+                        .filter(swarm -> swarm.isResponsible() && swarm.is(SwarmState.NO_LEADER))
+                        .isPresent())
+                .findFirst();
+    }
+
+    /** Returns the names of the agents as in a sentence. */
+    public static String names(List<Agent> agents) {
+        return TextFormat.joinWithAnd(agents.stream().map(Agent::name).toList());
+    }
+}

@@ -1,0 +1,116 @@
+package dev.holdfast.agent.monitoring.status;
+
+import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
+import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Says for {@link ClusterFindings} what Holdfast does about a Swarm without a leader. It promises only what the
+ * healer has planned. That plan may come from another host, so its commands are taken from {@link Advice}.
+ */
+final class QuorumFindings {
+
+    private QuorumFindings() {}
+
+    /** Completes one host's finding that it has no leader with what the other hosts know. */
+    static Finding explain(Finding noLeader, Presence presence) {
+        String host = noLeader.host().orElse("");
+        Optional<Agent> witness = presence.findHostWithLeader();
+        if (witness.isPresent()) {
+            return noLeader.reworded(
+                    host,
+                    host + " has no contact with the Swarm's leader",
+                    Optional.of(witness.get().name() + " sees one."));
+        }
+        if (presence.isCutOff()) {
+            return noLeader.reworded(
+                    Finding.SWARM, host + " has no contact with a leader of the Swarm", Optional.empty());
+        }
+        Optional<Agent> healer = presence.findHealer();
+        List<String> remedy = new ArrayList<>(presence.lost().isEmpty() ? noLeader.remedy() : List.of());
+        healer.filter(agent -> planOf(agent).plan().type() != PlanKind.Type.REFUSE)
+                .flatMap(QuorumFindings::remedyOn)
+                .ifPresent(remedy::add);
+        String outlook = healer.map(agent -> describePlan(agent, presence.now()) + describeLostReplicas(agent))
+                .orElse("");
+        return noLeader.reworded(
+                        Finding.SWARM, noLeader.title(), noLeader.detail().map(detail -> detail + outlook))
+                .withRemedy(remedy);
+    }
+
+    /** Returns the findings for a Swarm that Holdfast can't repair, or refuses to. */
+    static List<Finding> of(Presence presence) {
+        if (presence.isCutOff() || presence.hasLeader()) {
+            return List.of();
+        }
+        if (presence.missesAllManagers()) {
+            return List.of(new Finding(
+                    FindingCode.SWARM_NO_LEADER,
+                    Finding.SWARM,
+                    "No manager of the Swarm answers",
+                    "Without one, nothing can be started or moved. Holdfast can't repair that, because a worker has no copy of the Swarm.",
+                    List.of()));
+        }
+        return presence.findHealer().stream()
+                .filter(healer -> planOf(healer).plan().type() == PlanKind.Type.REFUSE)
+                .map(healer -> new Finding(
+                        FindingCode.REPAIR_REFUSED,
+                        Rules.FORCE.label(),
+                        healer.name() + " does not repair the Swarm",
+                        "The reason: " + planOf(healer).explanation() + ".",
+                        remedyOn(healer).stream().toList()))
+                .toList();
+    }
+
+    private static PlanReport planOf(Agent healer) {
+        return healer.swarm().orElseThrow().forcePlan();
+    }
+
+    private static Optional<String> remedyOn(Agent healer) {
+        return healer.swarm().flatMap(SwarmReport::remedy).map(remedy -> remedy + "   # on " + healer.name());
+    }
+
+    /** Tells why the wait may be worth ending, although every service still runs. */
+    private static String describeLostReplicas(Agent healer) {
+        List<String> names = healer.swarm()
+                .flatMap(SwarmReport::services)
+                .map(ServicesReport::degraded)
+                .orElse(List.of());
+        boolean waitsForHosts =
+                planOf(healer).hasReason(Reason.SERVICES_RUN) || planOf(healer).hasReason(Reason.EXPECTED_BACK);
+        return names.isEmpty() || !waitsForHosts
+                ? ""
+                : " " + Excerpt.join(", ", names) + (names.size() == 1 ? " has" : " have")
+                        + " lost replicas, and a proxy may still send requests to them.";
+    }
+
+    private static String describePlan(Agent healer, Instant now) {
+        SwarmReport swarm = healer.swarm().orElseThrow();
+        if (!swarm.policy().repairsAutomatically()) {
+            return " Holdfast will not repair it, because the policy is observe.";
+        }
+        PlanReport plan = swarm.forcePlan();
+        if (plan.plan().runs(Action.FORCE)) {
+            return " " + healer.name() + " is repairing it.";
+        }
+        return plan.waitingUntil()
+                .filter(_ -> plan.plan().type() == PlanKind.Type.WAIT)
+                .map(until -> TextFormat.roughDuration(now.until(until).toSeconds() - healer.clockSkewSeconds() + 1))
+                .map(time -> swarm.isUndecided()
+                        ? " Holdfast decides in " + time + " whether to repair it."
+                        : " Holdfast waits up to " + time + " more before it repairs that"
+                                + plan.reason()
+                                        .map(reason -> ": " + reason.text())
+                                        .orElse("") + ".")
+                .orElse("");
+    }
+}

@@ -1,0 +1,171 @@
+package dev.holdfast.agent.monitoring.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.monitoring.status.WorldFixtures;
+import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.PersistentState;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Tests which events host "a" records for the operations in its heal journal. */
+class OperationEventsTest {
+
+    private World world = WorldFixtures.inState(SwarmState.HAS_LEADER);
+    private final Timestamp now = world.now();
+    private final EventLog log = new EventLog("a", () -> now);
+
+    @Test
+    void recordsForceInterruptedByCrashOnce() {
+        Operation force = force(List.of(), /* unnamedVolumes= */ false);
+        addToJournal(0, force, Result.UNKNOWN);
+        record();
+
+        assertThat(eventTextsFor(force)).containsExactly("a forces a new cluster, which restarts its tasks");
+    }
+
+    @Test
+    void recordsKeptUnnamedVolumesAfterForce() {
+        assertThat(eventTextsFor(force(List.of(), /* unnamedVolumes= */ true)))
+                .containsExactly(
+                        "a forces a new cluster, which restarts its tasks",
+                        "a keeps its tasks' old unnamed volumes in stopped containers");
+    }
+
+    @Test
+    void namesStartedAndStoppedContainers() {
+        assertThat(eventTextsFor(
+                        new Operation.RestartDocker(
+                                Set.of(),
+                                List.of(new StandaloneContainer(
+                                        "d6ec",
+                                        "solo",
+                                        /* running= */ true,
+                                        /* startsWithDaemon= */ false,
+                                        /* awaitsNetwork= */ false,
+                                        Instant.EPOCH)),
+                                Optional.empty()),
+                        new Operation.StartContainer("d6ec"),
+                        new Operation.StopContainer("d6ec")))
+                .contains("a starts the container solo", "a stops the container solo");
+    }
+
+    /** A pin is a placement constraint. The agent journals the pins that it adds, but its watchdog process does not. */
+    @Test
+    void recordsEachPinOnceWhetherAgentOrWatchdogAddedIt() {
+        Operation.ServicePin addedByAgent = pinToNodeB("web");
+        Operation.ServicePin addedByWatchdog = pinToNodeB("db");
+        Operation.ServicePin neverAdded = pinToNodeB("cache");
+        world = worldWithServices(pinnedService("web"), pinnedService("db"));
+        Operation force = force(List.of(addedByAgent, addedByWatchdog, neverAdded), /* unnamedVolumes= */ false);
+
+        assertThat(eventTextsFor(force, new Operation.Pin(List.of(addedByAgent))))
+                .filteredOn(line -> line.startsWith("a pins"))
+                .containsExactlyInAnyOrder("a pins web on b", "a pins db on b");
+    }
+
+    private static Operation.ServicePin pinToNodeB(String service) {
+        return new Operation.ServicePin(service, service, "b");
+    }
+
+    private World worldWithServices(TaskMap.Service... services) {
+        PersistentState empty = PersistentState.INITIAL;
+        TaskMap tasks = new TaskMap(
+                /* nodeId= */ Optional.empty(), /* nodes= */ Map.of(), List.of(services), /* dataNodes= */ Map.of());
+        return World.initial(
+                now,
+                world.config(),
+                new PersistentState(
+                        /* everInSwarm= */ true,
+                        /* dataFolder= */ "",
+                        empty.knownManagers(),
+                        empty.raftState(),
+                        /* foreignForce= */ Optional.empty(),
+                        empty.oneWayPartition(),
+                        tasks,
+                        empty.nodeRoles(),
+                        empty.loadBalancerGossip(),
+                        empty.lostManagers(),
+                        empty.partition()));
+    }
+
+    private static TaskMap.Service pinnedService(String name) {
+        SwarmService spec = new SwarmService(
+                name,
+                name,
+                new SwarmService.Mode.Replicated(1),
+                Map.of(SwarmService.PIN_LABEL, "b"),
+                /* ports= */ List.of(),
+                /* version= */ 1,
+                /* updating= */ false,
+                /* localData= */ true,
+                /* oneShot= */ false,
+                new SwarmService.Template(
+                        List.of(SwarmService.constraintFor("b")),
+                        List.of(),
+                        Placements.Resources.ZERO,
+                        /* onePerNode= */ false,
+                        /* sharedData= */ false,
+                        /* periodic= */ false));
+        return new TaskMap.Service(
+                spec,
+                /* runningOn= */ Set.of(),
+                /* startingOn= */ Set.of(),
+                /* waitingOn= */ Set.of(),
+                /* eligibleNodes= */ Optional.empty(),
+                /* dataLocation= */ null);
+    }
+
+    /**
+     * Journals the operations, detects them before and after a restart, and returns the event texts without reasons.
+     */
+    private List<String> eventTextsFor(Operation... operations) {
+        for (int id = 0; id < operations.length; id++) {
+            addToJournal(id, operations[id], Result.SUCCESS);
+        }
+        record();
+        record();
+        return log.timeline().events().stream()
+                .map(event -> event.description().title())
+                .toList();
+    }
+
+    private static Operation force(List<Operation.ServicePin> pins, boolean unnamedVolumes) {
+        return new Operation.Force(
+                /* request= */ null,
+                Optional.of("m1"),
+                /* epoch= */ 1,
+                /* daemonRunId= */ Optional.empty(),
+                /* lostNodes= */ Set.of(),
+                /* tasks= */ Set.of(),
+                pins,
+                unnamedVolumes);
+    }
+
+    private void addToJournal(int id, Operation operation, Result result) {
+        Plan.Act plan = new Plan.Act(operation, Reason.QUORUM_LOST);
+        world = world.update(new Observation.ActionRecorded(
+                ActionHistory.Entry.begin(id, plan, now).end(result, "", now)));
+    }
+
+    /** Records the journal as a newly started agent does. */
+    private void record() {
+        log.write("a", new OperationEvents().collectNew("a", world, log.timeline()));
+    }
+}

@@ -1,0 +1,119 @@
+package dev.holdfast.agent.monitoring.problems;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.Reports;
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests when problems start and end on host "a", which gets a report every five seconds. */
+class ProblemTrackerTest {
+
+    private static final Finding CRASH = finding(FindingCode.SERVICES_DEGRADED, "web");
+
+    private final ProblemTracker tracker = new ProblemTracker();
+    private final List<String> log = new ArrayList<>();
+    private Timestamp now = new Timestamp(0, Instant.EPOCH);
+
+    /** The start of an agent counts as a change in the cluster, after which errors get more time. */
+    @BeforeEach
+    void settle() {
+        run(125);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SERVICES_DEGRADED, 40, false", "SERVICES_DEGRADED, 45, true",
+        "HOOK_FAILED, 120, false", "HOOK_FAILED, 125, true",
+        "DATA_PINNED, 600, false"
+    })
+    void firesAfterTheDelayOfItsSeverity(FindingCode code, int seconds, boolean fires) {
+        assertThat(run(seconds, finding(code, "web")).firing()).hasSize(fires ? 1 : 0);
+    }
+
+    @Test
+    void logsAFlappingProblemOnce() {
+        for (int i = 0; i < 5; i++) {
+            run(20, CRASH);
+            run(20);
+        }
+        run(60);
+
+        assertThat(log)
+                .containsExactly(
+                        "Problem: web fails. [services-degraded]",
+                        "Problem over, 30 s ago: The alarm \"web fails\" ends. [services-degraded]");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SWARM_NO_LEADER", "DOCKER_DOWN", "SERVICES_UNKNOWN", "REPAIR_RUNNING"})
+    void keepsAProblemThatCannotBeMeasured(FindingCode obstacle) {
+        run(60, CRASH);
+        Problems problems = run(600, finding(obstacle, Finding.SWARM));
+
+        assertThat(problems.firing()).extracting(Problem::key).contains(CRASH.key());
+        assertThat(problems.measured()).isFalse();
+        assertThat(log).noneMatch(line -> line.startsWith("Problem over"));
+    }
+
+    @Test
+    void keepsAProblemThatAWorseOneHides() {
+        run(60, CRASH);
+        run(600, CRASH, finding(FindingCode.WAITS_FOR_HOST, "web"));
+
+        assertThat(log).containsExactly("Problem: web fails. [services-degraded]");
+    }
+
+    @Test
+    void isNotAllClearWhileAnythingIsPendingOrUnknown() {
+        assertThat(run(5).isAllClear()).isTrue();
+        assertThat(run(5, finding(FindingCode.SERVICES_UNKNOWN, Finding.SWARM)).isAllClear())
+                .isFalse();
+        assertThat(run(5, finding(FindingCode.HOOK_FAILED, "hook")).isAllClear())
+                .isFalse();
+    }
+
+    @Test
+    void trustsTheEndOfARelapseOnlyAfterFiveMinutes() {
+        run(60, CRASH);
+        assertThat(run(65).isAllClear()).isTrue();
+        run(60, CRASH);
+        assertThat(run(295).isAllClear()).isFalse();
+        assertThat(run(10).isAllClear()).isTrue();
+    }
+
+    private static Finding finding(FindingCode code, String subject) {
+        return new Finding(code, subject, subject + " fails", List.of());
+    }
+
+    private Problems run(int seconds, Finding... findings) {
+        HostReport report = Reports.read(
+                Reports.withHostDefaults(JsonCodec.toTree(Map.of("node", "a", "problems", List.of(findings)))),
+                HostReport.class);
+        Problems problems;
+        int elapsed = 0;
+        do {
+            elapsed += 5;
+            now = now.plus(Duration.ofSeconds(5));
+            problems = tracker.update(
+                    ClusterReport.of(List.of(ClusterReport.Agent.local(Optional.of(report))), now.wall()), now);
+            problems.transitions().forEach(transition -> log.add(transition.logLine()));
+        } while (elapsed < seconds);
+        return problems;
+    }
+}
