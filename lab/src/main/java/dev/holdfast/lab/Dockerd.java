@@ -202,7 +202,7 @@ public final class Dockerd implements AutoCloseable {
 
     /** A line for an agent's section {@code swarm} with which it can restart this engine, as {@code systemctl restart docker} does. */
     public String restartSetting() {
-        return "heal.restart-engine = [\"/bin/sh\", \"%s\"]".formatted(folder.resolve(RESTART_SCRIPT));
+        return "heal.restart-docker = [\"/bin/sh\", \"%s\"]".formatted(folder.resolve(RESTART_SCRIPT));
     }
 
     /** The engine's process id counts only in its own namespace, and changes with each restart. */

@@ -232,7 +232,7 @@ class ContainerTest {
                         survivor.host().read(file)
                                 + """
 
-        holdfast.swarm.heal.restart-engine = ["/bin/sh", "-c", "cd %s && touch restart && kill $(cat pid) && exec sleep 60"]
+        holdfast.swarm.heal.restart-docker = ["/bin/sh", "-c", "cd %s && touch restart && kill $(cat pid) && exec sleep 60"]
         """.formatted(survivor.data().getParent()));
         survivor.docker("exec", "holdfast", "holdfast", "reload");
         String started = state(survivor, "StartedAt");

@@ -62,7 +62,7 @@ class LoadBalancerAfterForceTest {
                 trial -> {
                     Dockerd survivor = trial.manager(1);
                     AgentProcess agent = trial.agent(survivor);
-                    trial.configure(survivor, "heal.restart-engine = []");
+                    trial.configure(survivor, "heal.restart-docker = []");
                     loseTheOtherManager(trial);
                     agent.process().awaitLine("since a force, connections", SwarmTrial.REUNION);
                     replaceTask(survivor);
@@ -136,7 +136,7 @@ class LoadBalancerAfterForceTest {
     void reportsFailedRestartAndKeepsSwarmHealed(Lab lab) throws Exception {
         SwarmTrial.run("the restart after a force fails", lab, Setup.of(2).withWorkers(1), trial -> {
             Dockerd survivor = trial.manager(1);
-            trial.configure(survivor, "heal.restart-engine = [\"/bin/false\"]");
+            trial.configure(survivor, "heal.restart-docker = [\"/bin/false\"]");
             loseTheOtherManager(trial);
             trial.agent(survivor).process().awaitLine("since a force, connections", SwarmTrial.REUNION);
             assertThat(trial.agent(survivor).log()).contains("restart-docker failed");

@@ -7,7 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.World;
-import dev.holdfast.swarm.docker.DockerClient;
+import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.loop.ReconcilerFixture;
@@ -79,7 +79,7 @@ class LargeSwarmTest {
         serveJsonArray("/tasks", RUNNING_TASKS * tasksPerSlot, i -> task(i, services));
         serveJsonArray("/containers/json", 1, CONTAINER::formatted);
         ReconcilerFixture fixture = new ReconcilerFixture(StateFolder.in(stateDirectory));
-        var docker = new DockerServiceGateway(new DockerClient(
+        var docker = new DockerServiceGateway(new DockerConnection(
                 URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
         fixture.stubs.put("listServices", _ -> docker.listServices());
         fixture.stubs.put("listTasks", _ -> docker.listTasks());

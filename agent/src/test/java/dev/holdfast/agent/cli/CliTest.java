@@ -315,7 +315,7 @@ class CliTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"alerts.command", "swarm.heal.restart-engine", "hold"})
+    @ValueSource(strings = {"alerts.command", "swarm.heal.restart-docker", "hold"})
     void setRejectsKeysThatAreNotClusterWide(String key) {
         assertThat(run("set", key, "/bin/true")).isEqualTo(ExitCode.USAGE);
     }

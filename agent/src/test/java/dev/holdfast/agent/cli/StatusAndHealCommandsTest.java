@@ -45,9 +45,9 @@ class StatusAndHealCommandsTest {
             {"state": "HAS_LEADER", "detail": "2 managers", "wouldForce": false, "advertise": null,
              "reason": "has-leader", "explanation": "the swarm has a leader", "managers": [], "overridden": []}""";
     private static final String OUTCOME_HEALED = """
-            {"result": "success", "networkWorks": true, "detail": "the engine answered m1", "reason": "quorum-lost", "explanation": ""}""";
+            {"result": "success", "networkWorks": true, "detail": "Docker answered m1", "reason": "quorum-lost", "explanation": ""}""";
     private static final String OUTCOME_FAILED = """
-            {"result": "failure", "detail": "the engine answered 500", "reason": "quorum-lost", "explanation": ""}""";
+            {"result": "failure", "detail": "Docker answered 500", "reason": "quorum-lost", "explanation": ""}""";
     /** The healer's maintenance of the Swarm's managers: a rejoin is waiting for its grace period. */
     private static final String MANAGERS = """
             {"rules": [

@@ -38,7 +38,7 @@ public final class SharedSettings {
     private static final List<String> PRIVILEGED_KEYS = List.of(
             "alerts.command",
             ALERT_URL,
-            "swarm.heal.restart-engine",
+            "swarm.heal.restart-docker",
             "vrrp.scripts",
             "vrrp.files",
             "vrrp.notify",
@@ -131,7 +131,7 @@ public final class SharedSettings {
                 }
             }
         }
-        // An empty list is harmless and must be kept: restart-engine = [] forbids restarting Docker.
+        // An empty list is harmless and must be kept: restart-docker = [] forbids restarting Docker.
         return candidates.stream()
                 .filter(path -> settings.hasPath(path) && !List.of().equals(settings.getAnyRef(path)))
                 .toList();

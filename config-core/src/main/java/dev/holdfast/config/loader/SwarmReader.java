@@ -96,7 +96,7 @@ final class SwarmReader {
 
     /** Returns the command line that restarts Docker; an empty list forbids restarts. */
     private List<String> readRestartCommand(HoconSection heal, boolean isDefaultSocket) {
-        if (heal.isEmptyList("restart-engine")) {
+        if (heal.isEmptyList("restart-docker")) {
             return List.of();
         }
         // Inside a container, the host's systemctl is not visible, so assume that it exists.
@@ -104,7 +104,7 @@ final class SwarmReader {
                 || Files.isExecutable(Path.of(HealConfig.RESTART_BY_SYSTEMD.getFirst()));
         // A Docker daemon on a non-default socket has a different systemd unit, or none.
         List<String> defaultRestart = isDefaultSocket && hasSystemd ? HealConfig.RESTART_BY_SYSTEMD : List.of();
-        return heal.readCommand("restart-engine").map(Command::argv).orElse(defaultRestart);
+        return heal.readCommand("restart-docker").map(Command::argv).orElse(defaultRestart);
     }
 
     private URI readDockerHostFromEnvironment(HoconSection swarm, String accepted) {

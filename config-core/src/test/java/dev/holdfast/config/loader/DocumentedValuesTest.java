@@ -219,7 +219,7 @@ class DocumentedValuesTest {
 
     @Test
     void disablesDockerRestartWithEmptyCommand() throws ConfigException {
-        assertThat(load("holdfast.swarm.heal.restart-engine = []")
+        assertThat(load("holdfast.swarm.heal.restart-docker = []")
                         .config()
                         .swarm()
                         .heal()

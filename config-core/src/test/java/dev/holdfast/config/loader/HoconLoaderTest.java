@@ -216,7 +216,7 @@ class HoconLoaderTest {
         assertThat(heal.backoffMax()).hasMinutes(2);
         assertThat(heal.bootGrace()).hasMinutes(3);
         assertThat(heal.patience()).hasMinutes(20);
-        assertThat(heal.restartCommand()).containsExactly("/usr/local/bin/restart-engine", "now");
+        assertThat(heal.restartCommand()).containsExactly("/usr/local/bin/restart-docker", "now");
         assertThat(heal.rejoin()).isEqualTo(HealConfig.RejoinMode.AUTO);
     }
 

@@ -62,7 +62,7 @@ class ReferenceConfTest {
     @Test
     void matchesDefaultsOfHealing() throws ConfigException {
         // The restart command is set explicitly, because its default depends on the host.
-        assertThat(load("holdfast.swarm.heal.restart-engine = []").swarm().heal())
+        assertThat(load("holdfast.swarm.heal.restart-docker = []").swarm().heal())
                 .isEqualTo(HealConfig.defaults());
     }
 

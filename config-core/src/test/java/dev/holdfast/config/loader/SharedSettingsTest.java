@@ -27,7 +27,7 @@ class SharedSettingsTest {
     @ValueSource(
             strings = {
                 "alerts.command = /evil",
-                "swarm.heal.restart-engine = [/evil]",
+                "swarm.heal.restart-docker = [/evil]",
                 INSTANCE + ".notify.master = [/evil]",
                 "vrrp.groups.G { members = [A.1], notify.any = [/evil] }",
                 "vrrp.scripts.s.command = /evil, " + INSTANCE + ".track.scripts = [s]",

@@ -37,7 +37,7 @@ import java.util.function.Function;
  * build on it. Paths have no API version prefix, so the daemon uses its own version; new daemons reject old
  * fixed versions.
  */
-record DockerApi(DockerClient client, Duration timeout) {
+record DockerApi(DockerConnection client, Duration timeout) {
 
     /** The default timeout. It exceeds Docker's internal 20 seconds, so that Docker's own error arrives first. */
     static final Duration READ_TIMEOUT = Duration.ofSeconds(28);
@@ -59,7 +59,7 @@ record DockerApi(DockerClient client, Duration timeout) {
         return client.send("GET", path, Optional.empty(), timeout, response -> {
             try (BoundedParser parser = parser(response, type)) {
                 if (parser.nextToken() != JsonToken.START_ARRAY) {
-                    throw new IOException("the engine's answer is not a list");
+                    throw new IOException("Docker's answer is not a list");
                 }
                 List<T> elements = new ArrayList<>();
                 while (parser.nextElement()) {

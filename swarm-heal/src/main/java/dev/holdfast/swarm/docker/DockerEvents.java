@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * disconnect is reported as {@code DAEMON}, because Docker may have started or stopped, and events may have been
  * missed.
  */
-public record DockerEvents(DockerClient client) implements DockerEventSource {
+public record DockerEvents(DockerConnection client) implements DockerEventSource {
 
     /** The stream is reopened after this time, because a TCP connection can break without an error. */
     private static final Duration MAX_STREAM_DURATION = Duration.ofMinutes(10);

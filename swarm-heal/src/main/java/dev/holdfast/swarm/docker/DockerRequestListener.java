@@ -3,7 +3,7 @@ package dev.holdfast.swarm.docker;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import java.time.Duration;
 
-/** Receives the duration and outcome of each request that a {@link DockerClient} sends, for metrics. */
+/** Receives the duration and outcome of each request that a {@link DockerConnection} sends, for metrics. */
 @FunctionalInterface
 public interface DockerRequestListener {
     /**

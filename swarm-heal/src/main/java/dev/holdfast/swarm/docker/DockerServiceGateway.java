@@ -62,7 +62,7 @@ public final class DockerServiceGateway implements ServiceGateway {
      */
     private final Optional<Path> settingsFile;
 
-    public DockerServiceGateway(DockerClient client) {
+    public DockerServiceGateway(DockerConnection client) {
         boolean isDefaultSocket = client.dockerHost().toString().matches("unix://(/var)?/run/docker\\.sock");
         this.settingsFile = isDefaultSocket ? Optional.of(Path.of("/etc/docker/daemon.json")) : Optional.empty();
         this.api = new DockerApi(client, DockerApi.READ_TIMEOUT);

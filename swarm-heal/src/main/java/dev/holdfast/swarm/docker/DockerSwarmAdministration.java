@@ -49,7 +49,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     private final DockerApi api;
     private final DockerSwarmGateway swarmGateway;
 
-    public DockerSwarmAdministration(DockerClient client, DockerSwarmGateway swarmGateway) {
+    public DockerSwarmAdministration(DockerConnection client, DockerSwarmGateway swarmGateway) {
         this.api = new DockerApi(client, TIMEOUT);
         this.swarmGateway = swarmGateway;
     }

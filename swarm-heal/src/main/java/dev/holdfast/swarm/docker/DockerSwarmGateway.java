@@ -64,16 +64,16 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private volatile NodeAddresses lastForceAddresses = NodeAddresses.DEFAULTS;
 
     /** Creates a gateway without detection of a stale leader. */
-    public DockerSwarmGateway(DockerClient client) {
+    public DockerSwarmGateway(DockerConnection client) {
         this(client, StaleLeaderDetector.disabled());
     }
 
     /** Creates a gateway that reports a failed poll if Docker claims to be the leader but has no quorum. */
-    public DockerSwarmGateway(DockerClient client, StaleLeaderDetector staleLeaderDetector) {
+    public DockerSwarmGateway(DockerConnection client, StaleLeaderDetector staleLeaderDetector) {
         this(client, DockerApi.READ_TIMEOUT, staleLeaderDetector);
     }
 
-    DockerSwarmGateway(DockerClient client, Duration readTimeout, StaleLeaderDetector staleLeaderDetector) {
+    DockerSwarmGateway(DockerConnection client, Duration readTimeout, StaleLeaderDetector staleLeaderDetector) {
         this.staleLeaderDetector = staleLeaderDetector;
         this.pollApi = new DockerApi(client, readTimeout);
         this.forceApi = new DockerApi(client, FORCE_TIMEOUT);
@@ -165,7 +165,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     public ApiReply<String> forceNewCluster(ForceRequest request) {
         lastForceAddresses = readNodeAddresses().orElse(lastForceAddresses);
         return forceApi.post("/swarm/init", forceBody(request))
-                .map(node -> "the engine answered 200, node " + node.asText());
+                .map(node -> "Docker answered 200, node " + node.asText());
     }
 
     Optional<NodeAddresses> readNodeAddresses() {

@@ -20,7 +20,7 @@ public final class DockerUserPins {
 
     private final DockerApi api;
 
-    public DockerUserPins(DockerClient client) {
+    public DockerUserPins(DockerConnection client) {
         this.api = new DockerApi(client, DockerApi.READ_TIMEOUT);
     }
 

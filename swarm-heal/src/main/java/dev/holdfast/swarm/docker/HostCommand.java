@@ -29,7 +29,7 @@ public final class HostCommand {
      * Runs the command on the host and returns its outcome. The restart may stop the agent before this method
      * returns.
      */
-    public static ApiReply<String> restartDocker(DockerClient client, List<String> command, Duration timeout) {
+    public static ApiReply<String> restartDocker(DockerConnection client, List<String> command, Duration timeout) {
         DockerApi api = new DockerApi(client, timeout);
         return findOwnContainerId()
                 .flatMap(id -> api.get("/containers/" + id + "/json", JsonNode.class))

@@ -35,7 +35,7 @@ public final class StaleLeaderDetector {
     private static final Duration RECOVERY_TIME = Duration.ofSeconds(5);
 
     static final String STALE_LEADER_MESSAGE =
-            "the engine says that it leads, but it does not hear a quorum; it is cut off, or its disk hangs";
+            "Docker says that it leads, but it does not hear a quorum; it is cut off, or its disk hangs";
 
     private final IntFunction<Collection<Duration>> idleTimes;
     private final LongSupplier clock;

@@ -155,7 +155,7 @@ final class StandaloneContainers {
         ApiReply<Map<String, List<String>>> reply = listNetworksByContainer(api, "/containers/json");
         if (!(reply instanceof ApiReply.Ok<Map<String, List<String>>>(var networksByContainer))) {
             return List.of(CheckResult.notChecked(
-                    CheckResult.Kind.CONTAINER, "containers outside of services, because the engine did not answer"));
+                    CheckResult.Kind.CONTAINER, "containers outside of services, because Docker did not answer"));
         }
         Set<String> networkIds = new LinkedHashSet<>();
         networksByContainer.values().forEach(networkIds::addAll);

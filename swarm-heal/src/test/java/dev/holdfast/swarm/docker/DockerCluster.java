@@ -100,7 +100,7 @@ final class DockerCluster implements AutoCloseable {
     /** Polls the host's Swarm state once. */
     SwarmSnapshot poll(int number) {
         DockerSwarmGateway gateway =
-                new DockerSwarmGateway(new DockerClient(daemon(number).uri()));
+                new DockerSwarmGateway(new DockerConnection(daemon(number).uri()));
         return SwarmClassifier.classify(gateway.observe(), System.nanoTime());
     }
 

@@ -12,12 +12,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests which endpoints a {@link DockerClient} reports to its listener. They become metric tags, so they must not
+ * Tests which endpoints a {@link DockerConnection} reports to its listener. They become metric tags, so they must not
  * contain ids or names. The client's socket does not exist, so every request fails immediately.
  */
 class DockerRequestListenerTest {
     private final List<String> endpoints = new ArrayList<>();
-    private final DockerClient client = new DockerClient(
+    private final DockerConnection client = new DockerConnection(
             URI.create("unix:///nonexistent/docker.sock"), (_, endpoint, _, _) -> endpoints.add(endpoint));
 
     @ParameterizedTest

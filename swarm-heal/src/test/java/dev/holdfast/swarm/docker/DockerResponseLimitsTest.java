@@ -167,7 +167,7 @@ class DockerResponseLimitsTest {
         try (ServerSocketChannel hangingDaemon = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             hangingDaemon.bind(UnixDomainSocketAddress.of(folder.resolve("s")));
             DockerApi longTimeoutApi = new DockerApi(
-                    new DockerClient(URI.create("unix://" + hangingDaemon.getLocalAddress())), Duration.ofHours(1));
+                    new DockerConnection(URI.create("unix://" + hangingDaemon.getLocalAddress())), Duration.ofHours(1));
             Map<Thread, SocketChannel> calls = new HashMap<>();
             for (int i = 0; i < 30; i++) {
                 Thread caller = Thread.ofVirtual().start(longTimeoutApi::listTaskContainers);

@@ -150,7 +150,7 @@ class DockerSwarmGatewayTest {
     void timesOutIfDockerAcceptsButNeverResponds() throws IOException {
         try (ServerSocket unresponsive = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             DockerSwarmGateway brokenGateway = new DockerSwarmGateway(
-                    new DockerClient(URI.create("tcp://127.0.0.1:" + unresponsive.getLocalPort())),
+                    new DockerConnection(URI.create("tcp://127.0.0.1:" + unresponsive.getLocalPort())),
                     Duration.ofMillis(300),
                     StaleLeaderDetector.disabled());
             assertThat(SwarmClassifier.classify(brokenGateway.observe(), 0).connectionFault())
@@ -162,7 +162,7 @@ class DockerSwarmGatewayTest {
     void reportsDockerDownIfConnectionIsClosedAtOnce() throws Exception {
         try (ServerSocket closingServer = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             DockerSwarmGateway brokenGateway = new DockerSwarmGateway(
-                    new DockerClient(URI.create("tcp://127.0.0.1:" + closingServer.getLocalPort())));
+                    new DockerConnection(URI.create("tcp://127.0.0.1:" + closingServer.getLocalPort())));
             Thread.ofVirtual().start(() -> {
                 while (!closingServer.isClosed()) {
                     try {
@@ -186,7 +186,7 @@ class DockerSwarmGatewayTest {
     @Test
     void reportsMissingSocketAsNotRunning() {
         DockerSwarmGateway brokenGateway =
-                new DockerSwarmGateway(new DockerClient(URI.create("unix://" + directory.resolve("docker.sock"))));
+                new DockerSwarmGateway(new DockerConnection(URI.create("unix://" + directory.resolve("docker.sock"))));
         SwarmSnapshot snapshot = SwarmClassifier.classify(brokenGateway.observe(), 0);
         assertThat(snapshot.connectionFault()).as(snapshot.detail()).contains(ConnectionFault.NOT_RUNNING);
     }
@@ -197,7 +197,7 @@ class DockerSwarmGatewayTest {
         try (ServerSocketChannel dead = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             dead.bind(UnixDomainSocketAddress.of(socket));
         }
-        DockerSwarmGateway brokenGateway = new DockerSwarmGateway(new DockerClient(URI.create("unix://" + socket)));
+        DockerSwarmGateway brokenGateway = new DockerSwarmGateway(new DockerConnection(URI.create("unix://" + socket)));
         SwarmSnapshot snapshot = SwarmClassifier.classify(brokenGateway.observe(), 0);
         assertThat(snapshot.connectionFault()).as(snapshot.detail()).contains(ConnectionFault.NOT_RUNNING);
     }
@@ -215,7 +215,7 @@ class DockerSwarmGatewayTest {
                         /* dataPathPort= */ 4790,
                         /* trustRoot= */ Optional.empty(),
                         /* forceRotate= */ 2))));
-        assertThat(reply).isEqualTo(new ApiReply.Ok<>("the engine answered 200, node m1"));
+        assertThat(reply).isEqualTo(new ApiReply.Ok<>("Docker answered 200, node m1"));
         assertThat(docker.requests())
                 .containsExactly(
                         "POST /swarm/init {\"ListenAddr\":\"0.0.0.0:4377\",\"AdvertiseAddr\":\"10.0.0.1:4377\","

@@ -121,7 +121,7 @@ class RealDockerTest {
     @Tag("soak")
     void keepsAnonymousVolumesUntilRemovalCommandRuns() throws Exception {
         try (DockerProcess daemon = DockerProcess.start(firstNamespace, directory.resolve("a"))) {
-            DockerClient client = new DockerClient(daemon.uri());
+            DockerConnection client = new DockerConnection(daemon.uri());
             awaitState(daemon, new DockerSwarmGateway(client), SwarmState.INACTIVE);
             importBusyboxWithVolume(daemon, "box");
             // The container gets two anonymous volumes: /data from its image, and /cache.
@@ -162,7 +162,7 @@ class RealDockerTest {
     void readsObjectsWithUnusualOptionsAndHugeLabels() throws Exception {
         try (DockerProcess daemon = DockerProcess.start(
                 firstNamespace, directory.resolve("a"), HUGE_LABEL, "--node-generic-resource=gpu=a")) {
-            DockerClient client = new DockerClient(daemon.uri());
+            DockerConnection client = new DockerConnection(daemon.uri());
             DockerSwarmGateway gateway = new DockerSwarmGateway(client);
             awaitState(daemon, gateway, SwarmState.INACTIVE);
             createUnusualObjects(daemon);
@@ -239,8 +239,8 @@ class RealDockerTest {
                 .contains(dbServiceId);
     }
 
-    private static void assertAdministersSwarm(DockerProcess daemon, DockerClient client, DockerSwarmGateway gateway)
-            throws Exception {
+    private static void assertAdministersSwarm(
+            DockerProcess daemon, DockerConnection client, DockerSwarmGateway gateway) throws Exception {
         var administration = new DockerSwarmAdministration(client, gateway);
         assertThat(administration.readNodeSetup().describe()).contains("lone", "other");
         String[] settings = {"info", "--format={{json .Swarm.Cluster.Spec}}"};
@@ -268,7 +268,7 @@ class RealDockerTest {
     @Tag("soak")
     void keepsRotatedCaAndDataPathPortAcrossForce() throws Exception {
         try (DockerProcess daemon = DockerProcess.start(firstNamespace, directory.resolve("a"))) {
-            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerClient(daemon.uri()));
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerConnection(daemon.uri()));
             awaitState(daemon, gateway, SwarmState.INACTIVE);
             daemon.docker("swarm", "init", "--advertise-addr=10.99.0.1", "--data-path-port=7777");
             daemon.docker("swarm", "ca", "--rotate", "--quiet");
@@ -292,8 +292,8 @@ class RealDockerTest {
     void keepsAddressOptionsAcrossForceAndRejoin() throws Exception {
         try (DockerProcess daemon = DockerProcess.start(firstNamespace, directory.resolve("a"));
                 DockerProcess otherDaemon = DockerProcess.start(secondNamespace, directory.resolve("b"))) {
-            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerClient(daemon.uri()));
-            DockerSwarmGateway otherGateway = new DockerSwarmGateway(new DockerClient(otherDaemon.uri()));
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerConnection(daemon.uri()));
+            DockerSwarmGateway otherGateway = new DockerSwarmGateway(new DockerConnection(otherDaemon.uri()));
             awaitState(daemon, gateway, SwarmState.INACTIVE);
             awaitState(otherDaemon, otherGateway, SwarmState.INACTIVE);
             // Only the loopback address is local both in the daemon's namespace and in this test's.
@@ -315,8 +315,8 @@ class RealDockerTest {
             Secret token = new Secret(otherDaemon.docker("swarm", "join-token", "-q", "manager"));
 
             // The agent may restart between leaving and joining, so the join uses another instance.
-            var before = new DockerSwarmAdministration(new DockerClient(daemon.uri()), gateway);
-            var restarted = new DockerSwarmAdministration(new DockerClient(daemon.uri()), gateway);
+            var before = new DockerSwarmAdministration(new DockerConnection(daemon.uri()), gateway);
+            var restarted = new DockerSwarmAdministration(new DockerConnection(daemon.uri()), gateway);
             NodeSetup setup = ((ApiReply.Ok<NodeSetup>) before.readNodeSetup()).value();
             assertThat(before.leave()).isInstanceOf(ApiReply.Ok.class);
             assertThat(restarted.join(new JoinRequest(
@@ -335,7 +335,7 @@ class RealDockerTest {
     void reportsPermissionDeniedOnSocket() throws Exception {
         assumeTrue(canDropPrivileges(), "needs setpriv");
         try (DockerProcess daemon = DockerProcess.start(firstNamespace, directory.resolve("a"))) {
-            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerClient(daemon.uri()));
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerConnection(daemon.uri()));
             awaitState(daemon, gateway, SwarmState.INACTIVE);
             // Give the socket to another user, and poll as root without the capabilities that override file modes.
             DockerProcess.run("chown", "65534:65534", daemon.socket().toString());
@@ -368,7 +368,7 @@ class RealDockerTest {
         private PollMain() {}
 
         public static void main(String[] arguments) {
-            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerClient(URI.create(arguments[0])));
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerConnection(URI.create(arguments[0])));
             SwarmSnapshot snapshot = SwarmClassifier.classify(gateway.observe(), 0);
             System.out.println(
                     snapshot.state() + " " + snapshot.connectionFault().orElseThrow() + " " + snapshot.detail());

@@ -149,7 +149,7 @@ class RejoinRealDockerTest {
     }
 
     private Agent startAgent(DockerProcess daemon, int number, Peers peers) {
-        DockerClient client = new DockerClient(daemon.uri());
+        DockerConnection client = new DockerConnection(daemon.uri());
         DockerSwarmGateway gateway = new DockerSwarmGateway(client);
         ExecutorService threads = Executors.newCachedThreadPool();
         // The probes are fakes, because the hosts are unreachable from the test's namespace. They report all managers

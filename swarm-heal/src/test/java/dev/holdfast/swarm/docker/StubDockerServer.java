@@ -31,8 +31,8 @@ final class StubDockerServer {
     }
 
     /** Returns a new client of this server. */
-    DockerClient client() {
-        return new DockerClient(
+    DockerConnection client() {
+        return new DockerConnection(
                 URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()));
     }
 

@@ -10,7 +10,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.PinCandidate;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
-import dev.holdfast.swarm.docker.DockerClient;
+import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerUserPins;
 import dev.holdfast.swarm.loop.Reconciler;
 import java.util.Comparator;
@@ -100,6 +100,7 @@ public record PinHandler(SwarmSupervisor swarm) {
     }
 
     private static DockerUserPins docker(Reconciler reconciler) {
-        return new DockerUserPins(new DockerClient(reconciler.world().config().dockerHost()));
+        return new DockerUserPins(
+                new DockerConnection(reconciler.world().config().dockerHost()));
     }
 }

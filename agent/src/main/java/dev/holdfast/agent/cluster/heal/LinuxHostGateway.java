@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
-import dev.holdfast.swarm.docker.DockerClient;
+import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.HostCommand;
 import dev.holdfast.swarm.probe.HalfOpenSocket;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
@@ -70,7 +70,7 @@ public final class LinuxHostGateway implements HostGateway {
     public ApiReply<String> restartDocker(List<String> command) {
         // An agent in a container cannot run the host's commands directly.
         if (System.getenv().containsKey("HOLDFAST_CONTAINER")) {
-            return HostCommand.restartDocker(new DockerClient(dockerHost), command, COMMAND_TIMEOUT);
+            return HostCommand.restartDocker(new DockerConnection(dockerHost), command, COMMAND_TIMEOUT);
         }
         // The initial value remains only if the thread is interrupted before the command has a result.
         AtomicReference<ScriptResult> result =

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.core.plan.Operation;
-import dev.holdfast.swarm.docker.DockerClient;
+import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.host.DetachedProcess;
@@ -51,7 +51,7 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
 
     /** Runs the child process. The only argument is the URI of the Docker daemon. */
     static void main(String[] args) throws IOException, InterruptedException {
-        DockerClient docker = new DockerClient(URI.create(args[0]));
+        DockerConnection docker = new DockerConnection(URI.create(args[0]));
         PinWatchdog watchdog = new PinWatchdog(
                 new DockerSwarmGateway(docker),
                 new DockerServiceGateway(docker),

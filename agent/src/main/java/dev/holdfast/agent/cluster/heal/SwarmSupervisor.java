@@ -13,7 +13,7 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.docker.DockerClient;
+import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerEvents;
 import dev.holdfast.swarm.docker.DockerRequestListener;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
@@ -110,7 +110,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     }
 
     private void start(SwarmConfig config) {
-        DockerClient docker = new DockerClient(config.dockerHost(), requestListener);
+        DockerConnection docker = new DockerConnection(config.dockerHost(), requestListener);
         StaleLeaderDetector staleLeaderDetector =
                 new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
         SwarmHealer healer =
@@ -122,7 +122,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     }
 
     private HealEnvironment createEnvironment(
-            DockerClient docker, StaleLeaderDetector staleLeaderDetector, Threads threads) {
+            DockerConnection docker, StaleLeaderDetector staleLeaderDetector, Threads threads) {
         StateFolder folder = StateFolder.in(stateDir);
         LocalAddresses addresses = LocalAddresses.ofThisHost();
         DockerSwarmGateway swarmGateway = new DockerSwarmGateway(docker, staleLeaderDetector);

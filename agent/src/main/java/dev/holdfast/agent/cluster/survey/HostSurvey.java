@@ -16,7 +16,7 @@ import dev.holdfast.swarm.core.finding.DataFindings;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.SubnetOverlap;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.docker.DockerClient;
+import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.host.DefaultGateway;
@@ -99,7 +99,7 @@ public record HostSurvey(
     public static HostSurvey collect(URI docker) throws EngineException {
         List<SwarmNode> nodes = List.of();
         if (mayBeInstalled(docker)) {
-            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerClient(docker));
+            DockerSwarmGateway gateway = new DockerSwarmGateway(new DockerConnection(docker));
             nodes = swarmNodes(gateway.observe());
         }
         return of(nodes);
@@ -118,7 +118,7 @@ public record HostSurvey(
         if (!mayBeInstalled(docker)) {
             return List.of();
         }
-        DockerClient client = new DockerClient(docker);
+        DockerConnection client = new DockerConnection(docker);
         Timestamp now = HealClock.system().timestamp();
         SwarmSnapshot snapshot = SwarmClassifier.classify(new DockerSwarmGateway(client).observe(), now.nanos());
         if (snapshot.state() != SwarmState.HAS_LEADER) {

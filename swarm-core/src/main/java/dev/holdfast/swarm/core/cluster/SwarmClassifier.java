@@ -60,21 +60,21 @@ public final class SwarmClassifier {
             case ApiReply.Ok<SwarmInfo>(SwarmInfo info) ->
                 new SwarmClassifier(info, observedNanos).classifyNode(replies.nodes());
             case ApiReply.Failed<SwarmInfo>(ConnectionFault fault, String detail) ->
-                dockerDown(fault, "engine " + fault.label() + ": " + detail, observedNanos);
+                dockerDown(fault, "Docker " + fault.label() + ": " + detail, observedNanos);
             case ApiReply.Refused<SwarmInfo>(int status, String message) ->
                 dockerDown(
                         ConnectionFault.NOT_UNDERSTOOD,
-                        "engine refused GET /info with " + status + ": " + message,
+                        "Docker refused GET /info with " + status + ": " + message,
                         observedNanos);
             case ApiReply.NotSent<SwarmInfo> _ ->
-                dockerDown(ConnectionFault.NO_ANSWER, "engine not asked", observedNanos);
+                dockerDown(ConnectionFault.NO_ANSWER, "Docker not asked", observedNanos);
         };
     }
 
     private SwarmSnapshot classifyNode(ApiReply<List<SwarmNode>> nodes) {
         LocalNodeState state = isErrorStateStale() ? LocalNodeState.ACTIVE : reportedState;
         return switch (state) {
-            case INACTIVE -> snapshotWithError(SwarmState.INACTIVE, "the engine is in no swarm");
+            case INACTIVE -> snapshotWithError(SwarmState.INACTIVE, "Docker is in no swarm");
             case LOCKED -> snapshotWithError(SwarmState.LOCKED, "the swarm is locked; it needs its unlock key");
             case ACTIVE, PENDING, ERROR -> classifyMember(state, nodes);
             case UNKNOWN ->
@@ -84,7 +84,7 @@ public final class SwarmClassifier {
 
     private SwarmSnapshot classifyMember(LocalNodeState state, ApiReply<List<SwarmNode>> nodes) {
         if (info.nodeId().isEmpty() && state != LocalNodeState.PENDING) {
-            return snapshotWithError(SwarmState.BROKEN, "the engine says '" + state.label() + "' but has no node id");
+            return snapshotWithError(SwarmState.BROKEN, "Docker says '" + state.label() + "' but has no node id");
         }
         if (info.controlAvailable()) {
             return classifyManager(state, nodes);
@@ -110,7 +110,7 @@ public final class SwarmClassifier {
             case ApiReply.Failed<List<SwarmNode>>(ConnectionFault fault, String detail) ->
                 switch (fault) {
                     case NOT_RUNNING, PERMISSION_DENIED ->
-                        dockerDown(fault, "engine " + fault.label() + ": " + detail, observedNanos);
+                        dockerDown(fault, "Docker " + fault.label() + ": " + detail, observedNanos);
                     case NO_ANSWER, NOT_UNDERSTOOD, TOO_LARGE ->
                         snapshot(SwarmState.ELECTING, "no certain answer from the control plane: " + detail);
                 };
@@ -145,7 +145,7 @@ public final class SwarmClassifier {
                 .filter(Manager::leader)
                 .map(Manager::displayName)
                 .findFirst()
-                .orElse("not named by the engine");
+                .orElse("not named by Docker");
         String detail = managers.size() + (managers.size() == 1 ? " manager" : " managers") + ", leader " + leader;
         return snapshot(SwarmState.HAS_LEADER, detail, managers, nodes);
     }

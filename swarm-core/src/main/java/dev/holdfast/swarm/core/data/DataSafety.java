@@ -64,7 +64,7 @@ public final class DataSafety {
             return Optional.empty();
         }
         if (world.workload().isEmpty()) {
-            return Optional.of(new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services"));
+            return Optional.of(new Plan.Refuse(Reason.DATA_UNKNOWN, "Docker does not list its services"));
         }
         TaskMap taskMap = world.persistentState().taskMap();
         List<DataRisk> risks = DataRisk.findAll(taskMap);
@@ -100,7 +100,7 @@ public final class DataSafety {
     /** Checks, on a manager, whether another node may leave the Swarm in order to rejoin it. */
     public static Optional<Plan> checkLeave(World world, String nodeId) {
         if (world.workload().isEmpty()) {
-            return Optional.of(new Plan.Refuse(Reason.DATA_UNKNOWN, "the engine does not list its services"));
+            return Optional.of(new Plan.Refuse(Reason.DATA_UNKNOWN, "Docker does not list its services"));
         }
         TaskMap taskMap = world.persistentState().taskMap();
         TaskMap.Node node = taskMap.nodes().get(nodeId);

@@ -15,7 +15,7 @@ final class LeaderLost implements ForceCondition {
 
     @Override
     public String description() {
-        return "The engine says that the Swarm has no leader.";
+        return "Docker says that the Swarm has no leader.";
     }
 
     @Override

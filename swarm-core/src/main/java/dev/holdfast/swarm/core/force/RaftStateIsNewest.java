@@ -100,7 +100,7 @@ final class RaftStateIsNewest implements OverridableCondition {
         }
         return refuse(
                 report,
-                "its engine is " + report.swarm().state().map(SwarmState::name).orElse("not known yet"));
+                "its Docker is " + report.swarm().state().map(SwarmState::name).orElse("not known yet"));
     }
 
     /**

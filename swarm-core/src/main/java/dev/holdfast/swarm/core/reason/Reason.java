@@ -8,7 +8,7 @@ import java.util.Optional;
  * Why the healer acts, waits or refuses to act. The {@linkplain #label label} identifies the reason in the
  * status, the log, the journal and metrics, and the {@linkplain #text text} explains it to users.
  *
- * <p>The texts use the terms of the user documentation: the "engine" is the Docker daemon, a "copy" is a manager's Raft
+ * <p>The texts use the terms of the user documentation: a "copy" is a manager's Raft
  * state, a "fork" is one half of a cluster that has split, and a "witness" is a third party that a host must reach to
  * show that it is not isolated.
  */
@@ -31,12 +31,12 @@ public enum Reason implements LabelledEnum {
     /** {@code swarm.enabled = false}. */
     DISABLED("switched off"),
     NOT_MASTER("only the MASTER does this"),
-    AWAITING_FIRST_POLL("the engine has not answered yet"),
+    AWAITING_FIRST_POLL("Docker has not answered yet"),
     HAS_LEADER("the swarm has a leader"),
     /** The leader has been missing for less than {@code swarm.heal.hold}. */
     HOLD("no leader, but not yet for long enough"),
     /** This host or its Docker daemon has just started, so the other managers may still be starting too. */
-    BOOT_GRACE("no leader since the engine or the host started; the other managers may still come"),
+    BOOT_GRACE("no leader since Docker or the host started; the other managers may still come"),
     /** A manager has just become reachable again, and may belong to a cluster that was forced elsewhere. */
     RETURN_GRACE("another manager has come back; if it has a leader, this node rejoins by itself"),
     /** A manager has just become unreachable. Managers close their ports for a while after a force elsewhere. */
@@ -61,8 +61,8 @@ public enum Reason implements LabelledEnum {
      * {@link ConnectionFault#NOT_RUNNING}, {@link ConnectionFault#NO_ANSWER} or
      * {@link ConnectionFault#NOT_UNDERSTOOD}.
      */
-    DOCKER_UNAVAILABLE("the engine does not answer"),
-    SOCKET_NOT_PERMITTED("this process may not use the engine's socket"),
+    DOCKER_UNAVAILABLE("Docker does not answer"),
+    SOCKET_NOT_PERMITTED("this process may not use Docker's socket"),
     NOT_IN_SWARM("the node is in no swarm; a force would make a new, empty one"),
     SWARM_LOCKED("the swarm is locked"),
     NOT_A_MANAGER("the node is a worker"),
@@ -76,7 +76,7 @@ public enum Reason implements LabelledEnum {
     ADDRESS_CHANGED(
             "this host has lost the address by which the swarm knows it; after a force the next manager that joins would cost the quorum"),
     /** Docker rejects all Swarm commands, after a force that had a wrong address or did not finish in time. */
-    DOCKER_STUCK("the engine has stopped its node and refuses everything; only a restart of the engine helps"),
+    DOCKER_STUCK("Docker has stopped its node and refuses everything; only a restart of Docker helps"),
     /** Raft's files are damaged, or older than what the leader has from this node. */
     RAFT_STATE_DAMAGED("this node's copy of the swarm is damaged, or comes from an old backup"),
     /** The Raft log on disk lacks entries that this agent has already observed. */
@@ -132,8 +132,8 @@ public enum Reason implements LabelledEnum {
     /** A standalone container is restored to the state that it had before Docker restarted. */
     CHANGED_BY_RESTART("the restart of Docker has stopped or started a container"),
     STARTED_TOO_EARLY("Docker tried to start a container before its overlay network was available"),
-    CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),
-    STALE_VXLAN("the engine left a VXLAN link behind, so no task here can join that overlay network"),
+    CONNECTION_STALLED("a manager is reachable again, but Docker still waits on its old connection"),
+    STALE_VXLAN("Docker left a VXLAN link behind, so no task here can join that overlay network"),
 
     CANNOT_RESTART("Docker needs a restart after the force, and Holdfast can't do it; run systemctl restart docker"),
     RESULT_UNKNOWN(
@@ -146,7 +146,7 @@ public enum Reason implements LabelledEnum {
     NEVER_A_MANAGER("this node was no manager"),
     REMOVED_BY_OPERATOR("somebody demoted this node or took it out of the swarm on purpose"),
     /** Docker does not respond, or the node is still starting. */
-    DOCKER_NOT_READY("the engine is not ready yet"),
+    DOCKER_NOT_READY("Docker is not ready yet"),
     LEADER_REACHES_IT("the leader reaches this manager, so nothing is to be repaired"),
 
     MANAGER_NOT_IN_RAFT("the leader lists this node as a manager, but raft does not have it"),
@@ -173,7 +173,7 @@ public enum Reason implements LabelledEnum {
 
     REJOIN_OFF("swarm.heal.rejoin is off"),
     NO_PEER_SEES_LEADER("no other agent sees a leader of this cluster"),
-    NODE_ID_LOST("the engine has no node id, and no other agent sees a leader to join again"),
+    NODE_ID_LOST("Docker has no node id, and no other agent sees a leader to join again"),
     /** Both halves of a split cluster have gone through the same number of forces, so neither is outdated. */
     FORKS_OF_EQUAL_AGE("two leaders of this cluster, and neither copy is the newer one"),
     /** This half of a split cluster is outdated, but still works with several managers. */
@@ -193,7 +193,7 @@ public enum Reason implements LabelledEnum {
     /** The agent has not yet saved the CA from a leader. */
     AUTHORITY_UNKNOWN("the CA of this node's swarm is unknown, so the swarm can't be verified; leave and join by hand"),
     MANAGERS_OUT_OF_REACH("no manager of the swarm to join can be reached from here"),
-    CALL_FAILED("the call to the engine failed"),
+    CALL_FAILED("the call to Docker failed"),
     NO_LEADER("without a leader nothing can be changed"),
     WOULD_LOSE_QUORUM("the remaining managers would have no quorum"),
 

@@ -391,7 +391,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         Optional<String> obstacle =
                 world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::startError);
         if (world.config().heal().restartCommand().isEmpty()) {
-            obstacle = Optional.of("swarm.heal.restart-engine names no command");
+            obstacle = Optional.of("swarm.heal.restart-docker names no command");
         } else if (world.cluster().filter(ClusterFacts::autolock).isPresent()) {
             obstacle = Optional.of("it would start locked");
         }

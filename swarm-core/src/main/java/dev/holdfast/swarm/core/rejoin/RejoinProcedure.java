@@ -79,7 +79,7 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         if (surelyLeft && (state == SwarmState.BROKEN || state == SwarmState.STARTING)) {
             // Docker keeps trying to join after the API call has returned. If it gives up, it stays in this state
             // until the join is aborted. The grace period of the abort leaves a slow join time to succeed.
-            return step(new Operation.AbortJoin(), "the engine has not joined");
+            return step(new Operation.AbortJoin(), "Docker has not joined");
         }
         return planStepAfterJoin(snapshot);
     }
@@ -100,7 +100,7 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         if (pending == null && hasJoined) {
             return step(new Operation.EndRejoin(), "it has joined again");
         }
-        return new Plan.Wait(Reason.REJOINING, "until the engine has left or joined", world.now());
+        return new Plan.Wait(Reason.REJOINING, "until Docker has left or joined", world.now());
     }
 
     /**

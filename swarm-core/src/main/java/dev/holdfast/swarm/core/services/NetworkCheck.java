@@ -88,8 +88,8 @@ public final class NetworkCheck {
         boolean inspectionFailed =
                 overlay == null && world.result(new Query.InspectOverlay()).isPresent();
         if (inspectionFailed) {
-            return List.of(CheckResult.notChecked(
-                    Kind.OVERLAY, "load balancers, because the engine does not list its networks"));
+            return List.of(
+                    CheckResult.notChecked(Kind.OVERLAY, "load balancers, because Docker does not list its networks"));
         }
         Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
         if (overlay == null || workload == null) {
@@ -136,7 +136,7 @@ public final class NetworkCheck {
             } else if (open && hostListedAsDown) {
                 // The daemon runs, but its heartbeats do not reach the leader.
                 String text = node.name()
-                        + " is up, but the leader does not hear its engine; its old tasks may still get traffic."
+                        + " is up, but the leader does not hear its Docker; its old tasks may still get traffic."
                         + " If that lasts, run there: systemctl restart docker";
                 checks.add(overlayFault(node.id(), text));
             }
@@ -174,7 +174,7 @@ public final class NetworkCheck {
     static List<CheckResult> checkGossipPeers(SwarmSnapshot snapshot, Overlay overlay, Set<String> reachableNodeIds) {
         if (overlay.lacksGossip()) {
             String text =
-                    "this engine has no gossip, so it finds no name and no other node; systemctl restart docker on this node ends that";
+                    "Docker has no gossip here, so it finds no name and no other node; systemctl restart docker on this node ends that";
             return List.of(ownOverlayFault(snapshot, text));
         }
         if (overlay.peers().isEmpty()) {

@@ -91,7 +91,7 @@ public record ServiceHealth(
         if (Timestamp.later(lastListed, nodesChanged).isYoungerThan(SERVICE_LIST_TIMEOUT, world.now())) {
             return Optional.empty();
         }
-        String text = "the engine does not list the services or their tasks, so nothing is checked";
+        String text = "Docker does not list the services or their tasks, so nothing is checked";
         return Optional.of(withSingleFault(CheckResult.ofOwnNode(Kind.LIST, snapshot, false, text)));
     }
 

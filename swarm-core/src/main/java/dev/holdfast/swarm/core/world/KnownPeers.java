@@ -120,7 +120,7 @@ public record KnownPeers(
             boolean restartsDocker =
                     dockerDownSince.isPresent() && dockerDownSince.get().isYoungerThan(DOCKER_RESTART_TIME, now);
             if (restartsDocker && reportedAt.isYoungerThan(SwarmSnapshot.MAX_AGE, now)) {
-                return Optional.of("restarts its engine; the agent waits at most three minutes for that");
+                return Optional.of("restarts its Docker; the agent waits at most three minutes for that");
             }
             return Optional.empty();
         }

@@ -30,15 +30,15 @@ class DiagnosisTest {
 
     // These messages contain the original errors of Docker 20.10.24.
     private static final String EXPIRED_CERTIFICATE =
-            "the engine says 'error' but has no node id: error while loading TLS certificate in"
+            "Docker says 'error' but has no node id: error while loading TLS certificate in"
                     + " /data/swarm/certificates/swarm-node.crt: certificate (1 - m1) not valid after Thu, 19 Nov 2026"
                     + " 16:53:18 UTC, and it is currently Fri, 18 Dec 2026 16:53:23 UTC: x509: certificate has expired or"
                     + " is not yet valid: ";
     private static final String DAMAGED_LOG =
-            "the engine says 'error' but has no node id: manager stopped: can't initialize raft node: irreparable WAL"
+            "Docker says 'error' but has no node id: manager stopped: can't initialize raft node: irreparable WAL"
                     + " error: walpb: crc mismatch";
     private static final String UNREACHABLE_ADDRESS =
-            "the engine says 'error' but has no node id: manager stopped: can't initialize raft node: rpc error: code"
+            "Docker says 'error' but has no node id: manager stopped: can't initialize raft node: rpc error: code"
                     + " = Unknown desc = could not connect to prospective new cluster member using its advertised address:"
                     + " rpc error";
     private static final String RAFT_PANIC =

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The bodies of requests and of successful responses may contain join tokens, so they never appear in logs or
  * failures.
  */
-public final class DockerClient {
+public final class DockerConnection {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration TIMEOUT_MARGIN = Duration.ofMillis(500);
@@ -58,12 +58,12 @@ public final class DockerClient {
     }
 
     /** Creates a client without connecting yet. */
-    public DockerClient(URI dockerHost) {
+    public DockerConnection(URI dockerHost) {
         this(dockerHost, (_, _, _, _) -> {});
     }
 
     /** Creates a client that reports each request to the listener. */
-    public DockerClient(URI dockerHost, DockerRequestListener listener) {
+    public DockerConnection(URI dockerHost, DockerRequestListener listener) {
         this.dockerHost = dockerHost;
         this.listener = listener;
     }
