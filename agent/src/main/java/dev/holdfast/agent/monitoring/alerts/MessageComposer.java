@@ -115,7 +115,8 @@ record MessageComposer(ClusterReport report, AlertHistory history, List<Problem>
                         FindingCode.REPAIR_RUNNING,
                         FindingCode.TWO_LEADERS,
                         FindingCode.DOCKER_DOWN,
-                        FindingCode.NETWORK_BROKEN)
+                        FindingCode.NETWORK_BROKEN,
+                        FindingCode.DOCKER_RULES_MISSING)
                 .noneMatch(report::has);
     }
 

@@ -80,7 +80,8 @@ public final class ClusterFindings {
             findings.add(
                     switch (finding.code()) {
                         case SWARM_NO_LEADER -> QuorumFindings.explain(finding, presence);
-                        case NODE_DOWN, NETWORK_BROKEN -> withAgentName(finding, agent);
+                        case NODE_DOWN, NETWORK_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST ->
+                            withAgentName(finding, agent);
                         default -> finding;
                     });
         }

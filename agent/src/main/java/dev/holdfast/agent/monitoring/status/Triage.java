@@ -30,6 +30,7 @@ final class Triage {
             FindingCode.SWARM_NO_LEADER,
             FindingCode.SWARM_NODE_UNHEALTHY,
             FindingCode.NETWORK_BROKEN,
+            FindingCode.DOCKER_RULES_MISSING,
             FindingCode.SERVICE_UNREACHED,
             FindingCode.SERVICES_DEGRADED);
 
@@ -95,7 +96,8 @@ final class Triage {
                 .toList();
         return switch (finding.code()) {
             case NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN -> planned.inMaintenance() || !silentNodes.isEmpty();
-            case NODE_DOWN, NETWORK_BROKEN -> silentNodes.contains(finding.subject());
+            case NODE_DOWN, NETWORK_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST ->
+                silentNodes.contains(finding.subject());
             default -> false;
         };
     }
