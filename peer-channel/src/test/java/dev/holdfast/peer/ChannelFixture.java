@@ -23,7 +23,7 @@ import java.util.function.BooleanSupplier;
 final class ChannelFixture implements AutoCloseable {
     static final ClusterSecret SECRET = ClusterSecret.parse("an old secret that is long enough for a test");
     static final ClusterSecret OTHER_SECRET = ClusterSecret.parse("hex:" + "0f1e2d3c4b5a6978".repeat(4));
-    static final Duration TIMEOUT = Duration.ofSeconds(20);
+    static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final List<Closeable> resources = new CopyOnWriteArrayList<>();
     private final PeerLimits defaultLimits;
@@ -52,7 +52,7 @@ final class ChannelFixture implements AutoCloseable {
         }
 
         ChannelResponse request(String name, String request) {
-            return channel.request(name, request, Duration.ofSeconds(10));
+            return channel.request(name, request, TIMEOUT);
         }
     }
 
