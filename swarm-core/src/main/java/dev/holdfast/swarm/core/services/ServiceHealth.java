@@ -28,10 +28,8 @@ import java.util.Optional;
  * @param services the number of services that should have tasks
  * @param faults the checks that failed or whose result is not known yet
  * @param notChecked a description of each check that was skipped, with the reason
- * @param checkedAt when the networks were last checked; empty if not since the nodes last changed
  */
-public record ServiceHealth(
-        int services, List<CheckResult> faults, List<String> notChecked, Optional<Instant> checkedAt) {
+public record ServiceHealth(int services, List<CheckResult> faults, List<String> notChecked) {
 
     /** Time after which a closed gossip port is a fault. Docker opens the port within 12 s of its start, or never. */
     private static final Duration GOSSIP_PORT_TIMEOUT = Duration.ofSeconds(30);
@@ -77,7 +75,7 @@ public record ServiceHealth(
                 .map(CheckResult::text)
                 .distinct()
                 .toList();
-        return Optional.of(new ServiceHealth(serviceCount, faults, notChecked, lastCheckTime(world)));
+        return Optional.of(new ServiceHealth(serviceCount, faults, notChecked));
     }
 
     /**
@@ -96,7 +94,7 @@ public record ServiceHealth(
     }
 
     private static ServiceHealth withSingleFault(CheckResult fault) {
-        return new ServiceHealth(0, List.of(fault), List.of(), Optional.empty());
+        return new ServiceHealth(0, List.of(fault), List.of());
     }
 
     /**
