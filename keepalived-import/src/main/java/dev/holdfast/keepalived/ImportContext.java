@@ -28,11 +28,6 @@ record ImportContext(
         environment = Map.copyOf(environment);
     }
 
-    /** For a host that can run everything, and has no environment. */
-    ImportContext(Optional<FileText> files, String configId, Optional<String> scriptUser) {
-        this(files, configId, scriptUser, (_, _) -> Optional.empty(), Map.of());
-    }
-
     /** Reads the text of a file. */
     @FunctionalInterface
     interface FileText {

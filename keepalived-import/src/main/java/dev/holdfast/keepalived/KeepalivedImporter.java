@@ -118,10 +118,6 @@ public final class KeepalivedImporter {
         return HoconLoader.kernelHostName().replaceFirst("\\..*", "");
     }
 
-    static ImportResult validate(ConversionResult conversion) throws ConfigException {
-        return new ImportResult(conversion.hocon(), loadForAnyHost(conversion).warnings());
-    }
-
     /** Validates a conversion, and adds warnings about local scripts that would interfere with Holdfast. */
     private static ImportResult validateWithScripts(ConversionResult conversion) throws ConfigException {
         LoadedConfig loaded = loadForAnyHost(conversion);
@@ -132,7 +128,7 @@ public final class KeepalivedImporter {
                 Stream.concat(loaded.warnings().stream(), scriptWarnings).toList());
     }
 
-    private static LoadedConfig loadForAnyHost(ConversionResult conversion) throws ConfigException {
+    static LoadedConfig loadForAnyHost(ConversionResult conversion) throws ConfigException {
         return load(conversion, new HoconLoader(Map.of(), () -> "localhost").forCheck());
     }
 

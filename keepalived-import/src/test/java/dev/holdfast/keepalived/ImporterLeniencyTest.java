@@ -226,7 +226,7 @@ class ImporterLeniencyTest {
     void resolvesTableNamesAndClearsHostBitsInRules() {
         String rules = "virtual_rules {\nfrom 10.0.0.70/24 table isp\nto fd00:0:0:1::70/48 lookup isp\n}\n}";
         // The context's file reader supplies the content of iproute2's rt_tables.
-        ImportContext context = new ImportContext(Optional.of(_ -> "#7 isp\n200\tisp\n"), "host", Optional.empty());
+        ImportContext context = TextImport.context(Optional.of(_ -> "#7 isp\n200\tisp\n"), "host", Optional.empty());
         assertThat(ConversionResult.of("k.conf", OPEN_INSTANCE + rules, context).hocon())
                 .contains("from 10.0.0.0/24 table 200", "to fd00::/48 table 200");
     }

@@ -499,7 +499,7 @@ class KeepalivedImporterTest {
     @Test
     void defaultsToKeepalivedScriptUserIfHostHasIt() {
         String text = "vrrp_script a {\nscript /bin/a\n}\n" + INSTANCE.formatted("notify /bin/n");
-        ImportContext host = new ImportContext(Optional.empty(), "h", Optional.of("keepalived_script"));
+        ImportContext host = TextImport.context(Optional.empty(), "h", Optional.of("keepalived_script"));
 
         assertThat(ConversionResult.of("k.conf", text, host).hocon().lines().filter(line -> line.contains("user = ")))
                 .containsExactly("          user = keepalived_script", "        user = keepalived_script");
@@ -512,7 +512,7 @@ class KeepalivedImporterTest {
     void doesNotDefaultToRootWithScriptSecurity() {
         String text = "global_defs {\nenable_script_security\n}\n" + INSTANCE.formatted("notify /bin/n");
 
-        assertThat(ConversionResult.of("k.conf", text, new ImportContext(Optional.empty(), "h", Optional.empty()))
+        assertThat(ConversionResult.of("k.conf", text, TextImport.context(Optional.empty(), "h", Optional.empty()))
                         .hocon())
                 .contains("user = keepalived_script");
     }
