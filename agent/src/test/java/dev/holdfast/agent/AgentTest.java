@@ -112,9 +112,9 @@ class AgentTest {
         assertThat(status.at("/instances/0/vipConflicts/0/mac").asText()).isEqualTo("02:00:00:00:00:07");
         assertThat(HostStatusText.format(Reports.read(status, HostReport.class), Clock.systemUTC()))
                 .contains(
-                        "vip conflict: 10.0.0.70 is also held by 02:00:00:00:00:07",
-                        "drops IP protocol 112",
-                        "  clocks differ: the clock of 10.0.0.61 is 3600 s behind this host's",
+                        " and another host both hold 10.0.0.70 [address-conflict]\n",
+                        "    The two don't hear each other. The other has the MAC 02:00:00:00:00:07.\n",
+                        "    Seen: the clock of 10.0.0.61 is 3600 s behind this host's, or somebody replays old adverts.\n",
                         "  adverts refused since the start, by reason: auth_data 3\n");
         assertThat(status.at("/swarm/enabled").asBoolean()).isFalse();
         assertThat(status.toString()).doesNotContain("s3cret");

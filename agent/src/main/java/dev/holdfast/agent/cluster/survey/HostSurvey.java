@@ -133,7 +133,7 @@ public record HostSurvey(
                     networks, LocalAddresses.ofThisHost().subnets(), listed.services(), /* portsFail= */ false));
         }
         findings.addAll(DataFindings.of(snapshot, workload, services.listTaskContainers(), now));
-        return findings;
+        return List.copyOf(findings);
     }
 
     /** Like {@link #collect}, without the Swarm's nodes. */

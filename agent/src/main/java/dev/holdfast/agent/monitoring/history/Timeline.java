@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -42,6 +43,7 @@ final class Timeline {
     /** The hosts notice the start and the end of a partition up to one poll apart. */
     private static final long PARTITION_SLACK_MILLIS = 10_000;
 
+    /** The limit for problems of services. Other problems get as much again, so that a lost host is still recorded. */
     private static final int MAX_OPEN_PROBLEMS = 40;
 
     private final List<LogEntry> entries;
@@ -95,9 +97,13 @@ final class Timeline {
     List<LocalEvent> toEvents(String host, Problems problems) {
         Set<String> open = openProblemsOn(host);
         // Every service can have a problem, and these must not evict the moves and the repairs from the log.
-        Stream<Transition> starts = problems.transitions().stream()
-                .filter(Transition::isStart)
-                .limit(Math.max(0, MAX_OPEN_PROBLEMS - open.size()));
+        List<Transition> all =
+                problems.transitions().stream().filter(Transition::isStart).toList();
+        Predicate<Transition> ofService =
+                start -> start.problem().finding().code().isServiceFault();
+        Stream<Transition> starts = Stream.concat(
+                all.stream().filter(ofService.negate()).limit(Math.max(0, 2 * MAX_OPEN_PROBLEMS - open.size())),
+                all.stream().filter(ofService).limit(Math.max(0, MAX_OPEN_PROBLEMS - open.size())));
         Stream<Transition> ends = problems.transitions().stream()
                 .filter(transition -> !transition.isStart()
                         && open.contains(transition.problem().key()));

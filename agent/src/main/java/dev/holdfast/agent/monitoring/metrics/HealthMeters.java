@@ -36,12 +36,12 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
                 // An expected problem must not fire the alert rule of its code.
                 .filter(finding -> finding.severity() == finding.code().severity())
                 .forEach(finding -> counts.merge(finding.code(), 1L, Long::sum));
-        return counts.keySet().stream()
-                .map(code -> row(
-                        counts.get(code),
+        return counts.entrySet().stream()
+                .map(count -> row(
+                        count.getValue(),
                         "code",
-                        code.label(),
+                        count.getKey().label(),
                         "severity",
-                        code.severity().label()));
+                        count.getKey().severity().label()));
     }
 }

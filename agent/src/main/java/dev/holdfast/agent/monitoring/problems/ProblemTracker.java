@@ -199,7 +199,8 @@ public final class ProblemTracker {
         return !presence.isCutOff()
                 && switch (finding.code()) {
                     case HOST_UNREACHABLE, HOST_SLOW, NO_MASTER -> true;
-                    case DOCKER_DOWN -> reporterAnswers;
+                    case DOCKER_DOWN ->
+                        reporterAnswers && (presence.hasLeader() || !report.has(FindingCode.REPAIR_RUNNING));
                     case SWARM_NO_LEADER, REPAIR_REFUSED -> !isLeaderless(report);
                     case TWO_MASTERS, TWO_LEADERS -> !presence.lacksReports();
                     default ->

@@ -1,7 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.swarm.core.cluster.Excerpt;
-import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -133,12 +132,11 @@ final class Triage {
     }
 
     private boolean nodesComeOrGo() {
-        return world.filter(known -> !known.nodes().stream().allMatch(SwarmNode::isReady)
-                        || known.transientState()
-                                .stableSince()
-                                .readyNodes()
-                                .unchangedSince()
-                                .isYoungerThan(RETURN_TIME, known.now()))
+        return world.filter(known -> known.transientState()
+                        .stableSince()
+                        .readyNodes()
+                        .unchangedSince()
+                        .isYoungerThan(RETURN_TIME, known.now()))
                 .isPresent();
     }
 

@@ -144,9 +144,12 @@ class NewerVersionTest {
         }
         // The object may be a map, so the new field gets a value like the others. An empty map offers none.
         if (!object.isEmpty() || path.equals("/body") || path.equals("/call")) {
-            object.set(UNKNOWN, object.valueStream().findFirst().orElse(object.arrayNode()));
+            boolean byPort =
+                    object.propertyStream().anyMatch(entry -> entry.getKey().matches("\\d+"));
+            String key = byPort ? "65535" : UNKNOWN;
+            object.set(key, object.valueStream().findFirst().orElse(object.arrayNode()));
             check.accept("a field in " + path);
-            object.remove(UNKNOWN);
+            object.remove(key);
         }
         for (var field : object.deepCopy().properties()) {
             String name = field.getKey();

@@ -72,6 +72,15 @@ class ProblemTrackerTest {
     }
 
     @Test
+    void keepsDockerDownWhileARepairHidesIt() {
+        Finding dockerDown = finding(FindingCode.DOCKER_DOWN, "a");
+        run(180, dockerDown);
+        Problems problems = run(120, finding(FindingCode.REPAIR_RUNNING, "a"));
+
+        assertThat(problems.firing()).extracting(Problem::key).contains(dockerDown.key());
+    }
+
+    @Test
     void keepsAProblemThatAWorseOneHides() {
         run(60, CRASH);
         run(600, CRASH, finding(FindingCode.WAITS_FOR_HOST, "web"));

@@ -58,7 +58,7 @@ final class OverlayRanking {
             boolean missed = outcome == OverlayOutcome.UNTESTED && previous != OverlayOutcome.PENDING;
             results.put(peer, missed ? previous : outcome);
         }
-        return results;
+        return Collections.unmodifiableMap(results);
     }
 
     /** Returns whether the peer has fewer dead links than this host, whatever its pending links turn out to be. */

@@ -233,17 +233,19 @@ public final class RootCauses {
         }
         return switch (effect.code()) {
             case HOST_UNREACHABLE, WAITS_FOR_HOST -> true;
-            case SERVICES_DEGRADED -> !has(cause, WAITS_FOR_HOST, effect.subject());
+            case SERVICES_DEGRADED -> !has(cause, WAITS_FOR_HOST, effect);
             case SERVICE_UNREACHED ->
                 (HOST_FAILURES.contains(cause.code()) || cause.code() == NODE_DOWN)
-                        && !has(cause, SERVICES_DEGRADED, effect.subject());
+                        && !has(cause, SERVICES_DEGRADED, effect);
             default -> OBSTACLES.contains(effect.code()) || effect.code() == cause.code();
         };
     }
 
-    private static boolean has(Finding cause, FindingCode code, String subject) {
+    /** Returns whether a finding with the code already speaks of the effect's subject. A note can't speak for a problem. */
+    private static boolean has(Finding cause, FindingCode code, Finding effect) {
         return cause.flatten()
-                .anyMatch(other -> other.code() == code && other.subject().equals(subject));
+                .filter(other -> other.isProblem() || !effect.isProblem())
+                .anyMatch(other -> other.code() == code && other.subject().equals(effect.subject()));
     }
 
     /**

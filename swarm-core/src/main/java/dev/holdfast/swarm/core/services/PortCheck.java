@@ -100,7 +100,12 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
         PortOutcome outcome = world.measurements().ports().get(endpoint);
         PortFailures failures = world.measurements().failuresOf(endpoint).orElse(null);
         if (outcome == null) {
-            return CheckResult.notKnownYet(Kind.PORT, "some ports have not been tried yet");
+            return new CheckResult(
+                    Kind.PORT,
+                    Optional.of(service),
+                    Optional.empty(),
+                    State.NOT_KNOWN_YET,
+                    "some ports have not been tried yet");
         }
         if (outcome == PortOutcome.PLACEHOLDER) {
             return result(Kind.RULES, State.FAILED, "accepts connections, but passes none on");

@@ -19,6 +19,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The health of the Swarm's services as seen from this host, for the status, the metrics and the alerts. It
@@ -123,7 +125,15 @@ public record ServiceHealth(int services, List<CheckResult> faults, List<String>
         }
         checks.addAll(NetworkCheck.checkAll(world, snapshot));
         checks.addAll(NetworkCheck.checkPackets(world, snapshot));
-        checks.addAll(PortCheck.checkAll(world, snapshot, workload));
+        // The port of a service in a crash loop never settles, and its missing tasks already tell the story.
+        Set<String> failing = checks.stream()
+                .filter(check -> check.concernsTaskCount() && check.state() == State.FAILED)
+                .flatMap(check -> check.service().stream())
+                .collect(Collectors.toSet());
+        PortCheck.checkAll(world, snapshot, workload).stream()
+                .filter(check -> check.state() != State.NOT_KNOWN_YET
+                        || check.service().filter(failing::contains).isEmpty())
+                .forEach(checks::add);
         checks.addAll(world.result(new Query.CheckStandaloneContainers()).orElse(List.of()));
         if (lastCheckTime(world).isEmpty()) {
             checks.add(

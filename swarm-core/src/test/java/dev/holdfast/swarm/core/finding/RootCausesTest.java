@@ -205,6 +205,15 @@ class RootCausesTest {
     }
 
     @Test
+    void noteDoesNotHideAnErrorOfTheSameService() {
+        Finding unreached = new Finding(FindingCode.SERVICE_UNREACHED, "web", "Connections fail", List.of());
+        Finding cause = finding(NODE_DOWN, "b")
+                .withEffects(List.of(finding(SERVICES_DEGRADED, "web").asNote(), unreached));
+
+        assertThat(cause.withVisibleEffects()).map(Finding::key).contains(unreached.key());
+    }
+
+    @Test
     void neverLosesFindingOrGroupsErrorUnderWarning() {
         Random random = new Random(1);
         for (int i = 0; i < 500; i++) {

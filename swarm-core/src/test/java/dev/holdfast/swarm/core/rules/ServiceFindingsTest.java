@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.ServiceFindings;
 import dev.holdfast.swarm.core.world.Query;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -61,6 +62,15 @@ class ServiceFindingsTest {
     void reportsMissingReplica() {
         scaleWebToTwoReplicas();
         assertThat(findingsAfterSeconds(0)).containsExactly("services-degraded web");
+    }
+
+    @Test
+    void doesNotWaitForThePortOfAServiceThatHasLostTasks() {
+        host.builder.stub(new Query.ProbeServicePorts(), Map.of());
+        assertThat(findingsAfterSeconds(120)).containsExactly("services-unknown swarm");
+
+        scaleWebToTwoReplicas();
+        assertThat(findingsAfterSeconds(AFTER_SETTLING)).containsExactly("services-degraded web");
     }
 
     @Test
