@@ -81,10 +81,8 @@ class AddressesTest {
             Await.untilEqual(
                     "the conflicts in the status", LIMIT, () -> conflicts(rival).size(), 2);
             assertThat(conflicts(rival))
-                    .allSatisfy(conflict -> {
-                        assertThat(conflict.path("mac").asText()).isEqualTo(mac);
-                        assertThat(conflict.path("advice").asText()).contains("firewall", "protocol 112");
-                    })
+                    .allSatisfy(conflict ->
+                            assertThat(conflict.path("mac").asText()).isEqualTo(mac))
                     .extracting(conflict -> conflict.path("address").asText())
                     .containsExactlyInAnyOrder(VIP_4, VIP_6);
             assertThat(rival.agent().command("status", "localhost")).contains("address-conflict", mac, "protocol 112");

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
@@ -58,8 +59,8 @@ class LinuxHostGatewayTest {
     void takesSocketWithFullBacklogForPlaceholder() throws IOException {
         // Linux queues one connection more than the backlog.
         try (ServerSocket placeholder = new ServerSocket(0, /* backlog= */ 1);
-                Socket _ = new Socket("127.0.0.1", placeholder.getLocalPort());
-                Socket _ = new Socket("127.0.0.1", placeholder.getLocalPort())) {
+                Socket _ = new Socket(InetAddress.ofLiteral("127.0.0.1"), placeholder.getLocalPort());
+                Socket _ = new Socket(InetAddress.ofLiteral("127.0.0.1"), placeholder.getLocalPort())) {
             assertThat(host.endsAtPlaceholder(
                             new Endpoint("127.0.0.1", placeholder.getLocalPort()), /* inMesh= */ true))
                     .isTrue();
