@@ -64,6 +64,8 @@ class FindingsTest {
                 .stub(new Query.ListServices(), new ApiReply.Ok<>(new Workload(List.of(), List.of(), true)));
         assertThat(Findings.of(builder.runRound(), HOST))
                 .extracting(Finding::code)
+                // A single manager always gets this note.
+                .filteredOn(code -> code != FindingCode.NO_MANAGER_MAY_FAIL)
                 .startsWith(expected)
                 .containsOnly(expected, FindingCode.SERVICES_UNKNOWN);
     }

@@ -77,8 +77,8 @@ class KnownPeersTest {
         Timestamp restartOverdue = START.plus(DOCKER_RESTART_TIME);
         KnownPeers.Peer stillDown = down.withReport(report(SwarmState.DOCKER_DOWN), restartOverdue);
 
-        assertThat(plannedOutage(down, START).orElseThrow()).startsWith("restarts its engine");
-        assertThat(plannedOutage(hanging, START).orElseThrow()).startsWith("restarts its engine");
+        assertThat(plannedOutage(down, START).orElseThrow()).startsWith("restarts its Docker");
+        assertThat(plannedOutage(hanging, START).orElseThrow()).startsWith("restarts its Docker");
         assertThat(plannedOutage(restarted, START)).isEmpty();
         assertThat(plannedOutage(stillDown, restartOverdue)).isEmpty();
     }
