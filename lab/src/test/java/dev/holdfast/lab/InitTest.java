@@ -44,6 +44,11 @@ class InitTest {
         assertThat(init(a, Router.VIP).orThrow().out()).contains("holdfast join " + Router.VIP, "holdfast token");
         AgentProcess.start(a, a.read(FILE));
         lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        // init recognises an agent by this port, which opens late on a busy machine.
+        Await.until(
+                "the agents' port",
+                LIMIT,
+                () -> a.run("ss", "-Hltn", "sport = :9652").out().contains("9652"));
 
         assertRefused(init(b, Router.VIP), "sudo holdfast join " + Router.VIP);
         assertThat(b.read(FILE)).isEmpty();
