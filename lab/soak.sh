@@ -158,12 +158,12 @@ soak_faults() {
     log=$soak_logs/faults.$rounds.log
     status=0
     find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
-    soak_maven test -Dgroups='soak & !swarm-matrix & !week' "$soak_parallelism" -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
+    soak_maven test -Dgroups='soak & !swarm-matrix & !week' "$soak_parallelism" -Dholdfast.tests.left-out=fuzz >"$log" 2>&1 || status=$?
     ran=$(count_tests)
     [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged soak?"; }
     if [ $status -ne 0 ]; then
       soak_note $status "faults, round $rounds: $ran" "$log" \
-        "./mvnw -Pe2e test -Dgroups='soak & !swarm-matrix & !week' -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image"
+        "./mvnw -Pe2e test -Dgroups='soak & !swarm-matrix & !week' -Dholdfast.tests.left-out=fuzz"
       return
     fi
   done
@@ -181,13 +181,13 @@ soak_attack() {
   printf '| %s | %s | %s | %s | %s | %s | %s |\n| --- | --: | --: | --: | --: | --: | --: |\n' \
     attack 'longest gap between adverts' memory processors 'slowest `/healthz`' 'lines of log' 'another agent is back after' >"$table"
   # One after the other, for what is measured is time.
-  soak_maven test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" \
+  soak_maven test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz \
     -Djunit.jupiter.execution.parallel.enabled=false -Dholdfast.attack.seconds=$seconds -Dholdfast.attack.table="$table" >"$log" 2>&1 || status=$?
   ran=$(count_tests)
   [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged attack?"; }
   cat "$table"
   soak_note $status "attack: $ran" "$log" \
-    "./mvnw -Pe2e test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image -Dholdfast.attack.seconds=$seconds"
+    "./mvnw -Pe2e test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.attack.seconds=$seconds"
 }
 
 # Goes on where the last part stopped. Trials that failed run again once no other is postponed.
@@ -203,7 +203,7 @@ soak_swarm() {
   grep -q '^postponed ' "$progress" || sed -i '/^failed /d' "$progress"
   sed -i '/^postponed /d' "$progress"
   say "dev: the table so far is in ${table#"$root"/}.md; to start over, remove ${progress#"$root"/}"
-  soak_maven test -pl lab -am -Dgroups=swarm-matrix "$soak_parallelism" -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" \
+  soak_maven test -pl lab -am -Dgroups=swarm-matrix "$soak_parallelism" -Dholdfast.tests.left-out=fuzz \
     -Dholdfast.swarm.matrix="$table" -Dholdfast.engine.root="$engine_root" \
     ${minutes:+"-Dholdfast.swarm.deadline=$(($(date +%s) + minutes * 60))"} >"$log" 2>&1 || status=$?
   for result in passed failed postponed; do counts+=", $(grep -c "^$result " "$progress" || true) $result"; done
@@ -219,7 +219,7 @@ soak_week() {
   say "dev: a week passes in a quarter of an hour; its log is ${log#"$root"/}"
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
   soak_maven test -pl lab -am -Dtest=WeekSoakTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
-    -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
+    >"$log" 2>&1 || status=$?
   grep '^week: ' "$log" || status=1
   soak_note $status "week: $(count_tests)" "$log" "./dev soak week"
 }
@@ -320,7 +320,7 @@ soak_release() {
   [ $status -eq 0 ] || return 0
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
   soak_maven test -pl lab -am -Dtest=ReleaseTest,ContainerTest,DebianPackageTest,SwitchFromKeepalivedTest,TutorialTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
-    -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
+    >"$log" 2>&1 || status=$?
   soak_note $status "release: $(count_tests)" "$log" "./dev soak release"
 }
 
