@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * Runs the virtual routers of this host on one event loop. Thread-safe. Methods that return a future do not block; their work runs on the loop. A
  * future fails with an {@link EngineException} or an {@link IllegalArgumentException} with a message for the operator.
  */
-public final class VrrpEngine implements AutoCloseable {
+public class VrrpEngine implements AutoCloseable {
     /** More than the 200 calls after which the virtual machine compiles (its Tier3InvocationThreshold). */
     public static final int REHEARSALS_TO_COMPILE = 250;
 

@@ -85,62 +85,11 @@ public interface VrrpEngineApi {
 
     /** Opens the real engine. */
     static VrrpEngineApi open(EngineListener listener) {
-        VrrpEngine engine = new VrrpEngine(listener);
-        return new VrrpEngineApi() {
-            @Override
-            public CompletableFuture<Optional<String>> realTime(boolean enabled) {
-                return engine.realTime(enabled);
+        final class RealEngine extends VrrpEngine implements VrrpEngineApi {
+            RealEngine() {
+                super(listener);
             }
-
-            @Override
-            public CompletableFuture<Void> apply(EngineSpec spec, Set<String> tracked) {
-                return engine.apply(spec, tracked);
-            }
-
-            @Override
-            public CompletableFuture<Void> track(String instance, EffectivePriority priority) {
-                return engine.track(instance, priority);
-            }
-
-            @Override
-            public CompletableFuture<List<InstanceStatus>> status() {
-                return engine.status();
-            }
-
-            @Override
-            public CompletableFuture<EngineStatus> engineStatus() {
-                return engine.engineStatus();
-            }
-
-            @Override
-            public CompletableFuture<Map<String, Map<RejectReason, Long>>> rejectedByInterface() {
-                return engine.rejectedByInterface();
-            }
-
-            @Override
-            public CompletableFuture<List<HandOverResult>> handOver(Optional<String> instance) {
-                return engine.handOver(instance);
-            }
-
-            @Override
-            public CompletableFuture<Void> standForElection(String instance) {
-                return engine.standForElection(instance);
-            }
-
-            @Override
-            public void rehearse(int takeOvers) {
-                engine.rehearse(takeOvers);
-            }
-
-            @Override
-            public CompletableFuture<Void> leave(Duration timeout) {
-                return engine.leave(timeout);
-            }
-
-            @Override
-            public CompletableFuture<Void> stop() {
-                return engine.stop();
-            }
-        };
+        }
+        return new RealEngine();
     }
 }
