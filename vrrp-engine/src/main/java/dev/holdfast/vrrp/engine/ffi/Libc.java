@@ -97,22 +97,12 @@ public final class Libc {
 
     /** socket(2): the descriptor, or -errno. */
     public int socket(int domain, int type, int protocol) {
-        try {
-            return orErrno((int) (long)
-                    SOCKET.invokeExact(callState, (long) domain, (long) type, (long) protocol, MemorySegment.NULL, 0L));
-        } catch (Throwable t) {
-            throw unexpected(t);
-        }
+        return onNumbers(SOCKET, domain, type, protocol, MemorySegment.NULL);
     }
 
     /** setsockopt(2) with the whole segment as the value: 0, or -errno. */
     public int setsockopt(int fd, int level, int name, MemorySegment value) {
-        try {
-            return orErrno((int) (long)
-                    SETSOCKOPT.invokeExact(callState, (long) fd, (long) level, (long) name, value, value.byteSize()));
-        } catch (Throwable t) {
-            throw unexpected(t);
-        }
+        return onNumbers(SETSOCKOPT, fd, level, name, value);
     }
 
     /** setsockopt(2) with an int as the value: 0, or -errno. */
@@ -123,33 +113,18 @@ public final class Libc {
 
     /** bind(2) to the whole segment as the address: 0, or -errno. */
     public int bind(int fd, MemorySegment address) {
-        try {
-            return orErrno((int) (long)
-                    BIND.invokeExact(callState, (long) fd, address, address.byteSize(), 0L, MemorySegment.NULL, 0L));
-        } catch (Throwable t) {
-            throw unexpected(t);
-        }
+        return onBuffer(BIND, fd, address, address.byteSize());
     }
 
     /** connect(2) to the whole segment as the address: 0, or -errno. */
     public int connect(int fd, MemorySegment address) {
-        try {
-            return orErrno((int) (long)
-                    CONNECT.invokeExact(callState, (long) fd, address, address.byteSize(), 0L, MemorySegment.NULL, 0L));
-        } catch (Throwable t) {
-            throw unexpected(t);
-        }
+        return onBuffer(CONNECT, fd, address, address.byteSize());
     }
 
     /** getsockname(2) into the whole segment: 0, or -errno. */
     public int getsockname(int fd, MemorySegment address) {
         intOption.set(JAVA_INT, 0, (int) address.byteSize());
-        try {
-            return orErrno((int) (long) GETSOCKNAME.invokeExact(
-                    callState, (long) fd, address, intOption.address(), 0L, MemorySegment.NULL, 0L));
-        } catch (Throwable t) {
-            throw unexpected(t);
-        }
+        return onBuffer(GETSOCKNAME, fd, address, intOption.address());
     }
 
     /** sendto(2): the number of bytes sent, or -errno. */
@@ -213,22 +188,12 @@ public final class Libc {
 
     /** close(2): 0, or -errno; the descriptor is gone in either case. */
     public int close(int fd) {
-        try {
-            return orErrno((int)
-                    (long) CLOSE.invokeExact(callState, (long) fd, MemorySegment.NULL, 0L, 0L, MemorySegment.NULL, 0L));
-        } catch (Throwable t) {
-            throw unexpected(t);
-        }
+        return onBuffer(CLOSE, fd, MemorySegment.NULL, 0);
     }
 
     /** timerfd_create(2): the descriptor, or -errno. */
     public int timerfdCreate(int clock, int flags) {
-        try {
-            return orErrno((int) (long)
-                    TIMERFD_CREATE.invokeExact(callState, (long) clock, (long) flags, 0L, MemorySegment.NULL, 0L));
-        } catch (Throwable t) {
-            throw unexpected(t);
-        }
+        return onNumbers(TIMERFD_CREATE, clock, flags, 0, MemorySegment.NULL);
     }
 
     /** timerfd_settime(2) with a {@link Layouts#ITIMERSPEC}: 0, or -1 without the reason. */
@@ -242,12 +207,7 @@ public final class Libc {
 
     /** sched_setscheduler(2) of a thread, 0 for the calling one: 0, or -errno. */
     public int schedSetscheduler(int thread, int policy, MemorySegment parameters) {
-        try {
-            return orErrno((int) (long) SCHED_SETSCHEDULER.invokeExact(
-                    callState, (long) thread, (long) policy, parameters.address(), MemorySegment.NULL, 0L));
-        } catch (Throwable t) {
-            throw unexpected(t);
-        }
+        return onNumbers(SCHED_SETSCHEDULER, thread, policy, parameters.address(), MemorySegment.NULL);
     }
 
     /** clock_gettime(2); whether the kernel has that clock. */
@@ -298,6 +258,25 @@ public final class Libc {
     private static long call(MethodHandle function, long first, long second) {
         try {
             return (long) function.invokeExact(first, second, 0L, 0L);
+        } catch (Throwable t) {
+            throw unexpected(t);
+        }
+    }
+
+    /** Like {@link #call}, for a function that is linked as {@link #ON_NUMBERS}: its result, or -errno. */
+    private int onNumbers(MethodHandle function, long first, long second, long third, MemorySegment value) {
+        try {
+            return orErrno((int) (long) function.invokeExact(callState, first, second, third, value, value.byteSize()));
+        } catch (Throwable t) {
+            throw unexpected(t);
+        }
+    }
+
+    /** Like {@link #call}, for a function that is linked as {@link #ON_BUFFERS}: its result, or -errno. */
+    private int onBuffer(MethodHandle function, long fd, MemorySegment data, long size) {
+        try {
+            long result = (long) function.invokeExact(callState, fd, data, size, 0L, MemorySegment.NULL, 0L);
+            return orErrno((int) result);
         } catch (Throwable t) {
             throw unexpected(t);
         }
