@@ -1,13 +1,13 @@
 package dev.holdfast.peer;
 
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
-import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
-import java.security.Principal;
+import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.SecureRandom;
 import java.security.cert.CertificateFactory;
@@ -17,12 +17,12 @@ import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509ExtendedKeyManager;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
@@ -69,11 +69,25 @@ final class TlsIdentity {
         X509Certificate certificate =
                 issueCertificate(keyPair, authorities.getFirst().getPrivate());
         this.context = SSLContext.getInstance("TLSv1.3");
-        context.init(
-                new KeyManager[] {new SingleKeyManager(keyPair.getPrivate(), certificate)},
-                new TrustManager[] {trust},
-                null);
+        context.init(keyManagers(keyPair.getPrivate(), certificate), new TrustManager[] {trust}, null);
         context.getServerSessionContext().setSessionTimeout(NO_TICKETS_SECONDS);
+    }
+
+    /** Returns key managers that offer this key and certificate. The store stays in memory. */
+    private static KeyManager[] keyManagers(PrivateKey key, X509Certificate certificate)
+            throws GeneralSecurityException {
+        // Not PKCS12, whose key derivation would slow down the start and protect nothing.
+        KeyStore store = KeyStore.getInstance("JKS");
+        try {
+            store.load(null, null);
+        } catch (IOException e) {
+            throw new GeneralSecurityException("cannot create a key store", e);
+        }
+        char[] noPassword = {};
+        store.setKeyEntry(ALIAS, key, noPassword, new X509Certificate[] {certificate});
+        KeyManagerFactory factory = KeyManagerFactory.getInstance("SunX509");
+        factory.init(store, noPassword);
+        return factory.getKeyManagers();
     }
 
     /** Issues this agent's certificate. It never expires, because the hosts' clocks may be wrong. */
@@ -141,56 +155,5 @@ final class TlsIdentity {
     /** Returns whether the peer presented this identity's own certificate. */
     boolean isSelf(PeerTrustManager.AuthenticatedPeer peer) {
         return peer.serial().equals(serial);
-    }
-
-    /** A key manager that always offers the same key and certificate. */
-    private static final class SingleKeyManager extends X509ExtendedKeyManager {
-        private final PrivateKey key;
-        private final X509Certificate certificate;
-
-        SingleKeyManager(PrivateKey key, X509Certificate certificate) {
-            this.key = key;
-            this.certificate = certificate;
-        }
-
-        @Override
-        public String[] getClientAliases(String type, Principal[] issuers) {
-            return new String[] {ALIAS};
-        }
-
-        @Override
-        public String chooseClientAlias(String[] types, Principal[] issuers, Socket socket) {
-            return ALIAS;
-        }
-
-        @Override
-        public String[] getServerAliases(String type, Principal[] issuers) {
-            return new String[] {ALIAS};
-        }
-
-        @Override
-        public String chooseServerAlias(String type, Principal[] issuers, Socket socket) {
-            return ALIAS;
-        }
-
-        @Override
-        public String chooseEngineClientAlias(String[] types, Principal[] issuers, SSLEngine engine) {
-            return ALIAS;
-        }
-
-        @Override
-        public String chooseEngineServerAlias(String type, Principal[] issuers, SSLEngine engine) {
-            return ALIAS;
-        }
-
-        @Override
-        public X509Certificate[] getCertificateChain(String alias) {
-            return new X509Certificate[] {certificate};
-        }
-
-        @Override
-        public PrivateKey getPrivateKey(String alias) {
-            return key;
-        }
     }
 }
