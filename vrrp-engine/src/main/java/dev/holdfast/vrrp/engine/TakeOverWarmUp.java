@@ -27,14 +27,11 @@ import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.SafeListener;
-import dev.holdfast.vrrp.engine.status.VipConflict;
-import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.AdvertisementWriter;
-import dev.holdfast.vrrp.wire.RejectReason;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -139,7 +136,7 @@ final class TakeOverWarmUp implements AutoCloseable {
                 new AnnounceRateLimiter(deadlines),
                 netlink,
                 new ArpSettings(netlink),
-                new SafeListener(new NoOpListener()),
+                new SafeListener(new EngineListener() {}),
                 (_, _) -> false);
         network.accept(new NetlinkMessage.NewLink(
                 new Link(MISSING_IFINDEX, LINK, Link.IFF_UP | Link.IFF_RUNNING | Link.IFF_LOWER_UP, MAC)));
@@ -280,26 +277,5 @@ final class TakeOverWarmUp implements AutoCloseable {
             netlink.removeAddress(ifindex, address, prefixLength);
             return 0;
         }
-    }
-
-    private static final class NoOpListener implements EngineListener {
-        @Override
-        public void stateChanged(
-                InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail) {}
-
-        @Override
-        public void groupChanged(String group, VrrpState from, VrrpState to) {}
-
-        @Override
-        public void rejected(String instance, RejectReason reason, String detail) {}
-
-        @Override
-        public void vipConflict(InstanceSpec instance, VipConflict conflict) {}
-
-        @Override
-        public void vipConflictEnded(InstanceSpec instance, VipConflict conflict) {}
-
-        @Override
-        public void trouble(String instance, String message) {}
     }
 }

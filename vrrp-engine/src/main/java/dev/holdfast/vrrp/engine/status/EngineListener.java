@@ -20,7 +20,8 @@ public interface EngineListener {
      * @param reason why
      * @param detail what exactly, for the log ("10.0.0.61 has priority 100"); may be empty
      */
-    void stateChanged(InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail);
+    default void stateChanged(
+            InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail) {}
 
     /**
      * Follows {@link #stateChanged} if the instance has become MASTER, or has ceased to be.
@@ -52,7 +53,7 @@ public interface EngineListener {
      * @param from the state left
      * @param to the state entered; INIT if it was removed
      */
-    void groupChanged(String group, VrrpState from, VrrpState to);
+    default void groupChanged(String group, VrrpState from, VrrpState to) {}
 
     /**
      * A datagram was refused. The engine limits how often it reports this (counters stay exact).
@@ -61,7 +62,7 @@ public interface EngineListener {
      * @param reason why it was refused
      * @param detail what was seen, without secrets
      */
-    void rejected(String instance, RejectReason reason, String detail);
+    default void rejected(String instance, RejectReason reason, String detail) {}
 
     /**
      * Another host holds a virtual address of an instance that is MASTER here, for more than a moment.
@@ -69,7 +70,7 @@ public interface EngineListener {
      * @param instance the instance
      * @param conflict the address, and who else holds it
      */
-    void vipConflict(InstanceSpec instance, VipConflict conflict);
+    default void vipConflict(InstanceSpec instance, VipConflict conflict) {}
 
     /**
      * A conflict is over: the other no longer answers, or this host is no longer MASTER.
@@ -77,7 +78,7 @@ public interface EngineListener {
      * @param instance the instance
      * @param conflict the conflict reported earlier
      */
-    void vipConflictEnded(InstanceSpec instance, VipConflict conflict);
+    default void vipConflictEnded(InstanceSpec instance, VipConflict conflict) {}
 
     /**
      * A network interface of this host, used by an instance or not, changed its state. The first calls, from within the
@@ -94,5 +95,5 @@ public interface EngineListener {
      * @param instance the instance it concerns
      * @param message one line
      */
-    void trouble(String instance, String message);
+    default void trouble(String instance, String message) {}
 }
