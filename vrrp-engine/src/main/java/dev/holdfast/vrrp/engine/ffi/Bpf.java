@@ -1,6 +1,9 @@
 package dev.holdfast.vrrp.engine.ffi;
 
 import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
+import java.nio.IntBuffer;
+import java.util.stream.LongStream;
 
 /** Instructions of classic BPF (linux/filter.h); each is a long: code (16 bits), jump if true (8), if false (8), operand (32). */
 public final class Bpf {
@@ -39,6 +42,26 @@ public final class Bpf {
     /** A load from an offset of the packet, in network byte order. */
     public static long load(int code, int offset) {
         return instruction(code, 0, 0, offset);
+    }
+
+    /** Ends a program: the packet passes if the accumulator holds one of the values, and is dropped otherwise. */
+    public static long[] passOnly(LongStream.Builder program, int[] values) {
+        for (int value : values) {
+            program.add(instruction(JUMP_IF_EQUAL, 0, 1, value)).add(PASS);
+        }
+        return program.add(DROP).build().toArray();
+    }
+
+    /** Adds instructions that end with the verdict if the packet has these bytes, a multiple of four, at the offset. */
+    public static void endIfEqual(LongStream.Builder program, int offset, byte[] bytes, long verdict) {
+        IntBuffer words = ByteBuffer.wrap(bytes).asIntBuffer();
+        for (int i = 0; i < words.limit(); i++) {
+            // At the first word that differs, jump past the verdict.
+            int rest = 2 * (words.limit() - 1 - i) + 1;
+            program.add(load(LOAD_WORD, offset + Integer.BYTES * i));
+            program.add(instruction(JUMP_IF_EQUAL, 0, rest, words.get(i)));
+        }
+        program.add(verdict);
     }
 
     /** Makes the program the socket's filter: 0, or -errno. */

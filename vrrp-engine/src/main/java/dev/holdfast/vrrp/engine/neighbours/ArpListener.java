@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 
 /** Hears the ARP frames whose sender claims one of some IPv4 addresses. */
 public final class ArpListener extends AddressClaimSocket {
@@ -57,15 +58,7 @@ public final class ArpListener extends AddressClaimSocket {
         if (senders.length > MAX_ADDRESSES) {
             return new long[] {Bpf.PASS};
         }
-        long[] program = new long[2 * senders.length + 2];
-        int at = 0;
-        program[at++] = Bpf.load(Bpf.LOAD_WORD, SENDER_OFFSET);
-        for (int sender : senders) {
-            program[at++] = Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, 1, sender);
-            program[at++] = Bpf.PASS;
-        }
-        program[at] = Bpf.DROP;
-        return program;
+        return Bpf.passOnly(LongStream.builder().add(Bpf.load(Bpf.LOAD_WORD, SENDER_OFFSET)), senders);
     }
 
     @Override

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 
 /**
  * Hears the neighbour advertisements for some IPv6 addresses, solicited and unsolicited ones, through a raw ICMPv6 socket:
@@ -88,25 +89,14 @@ public final class NeighbourAdvertListener extends AddressClaimSocket {
         if (targets.size() > MAX_ADDRESSES) {
             return new long[] {Bpf.PASS};
         }
-        long[] program = new long[PER_ADDRESS * targets.size() + FIXED_INSTRUCTIONS];
-        int at = 0;
-        program[at++] = Bpf.load(Bpf.LOAD_BYTE, Bpf.NETWORK_HEADER + HOP_LIMIT_OFFSET);
-        program[at++] = Bpf.instruction(Bpf.JUMP_IF_EQUAL, 1, 0, Advertisement.HOP_LIMIT);
-        program[at++] = Bpf.DROP;
+        LongStream.Builder program = LongStream.builder()
+                .add(Bpf.load(Bpf.LOAD_BYTE, Bpf.NETWORK_HEADER + HOP_LIMIT_OFFSET))
+                .add(Bpf.instruction(Bpf.JUMP_IF_EQUAL, 1, 0, Advertisement.HOP_LIMIT))
+                .add(Bpf.DROP);
         for (IpAddress target : targets) {
-            int[] words = {
-                (int) (target.high() >>> 32), (int) target.high(), (int) (target.low() >>> 32), (int) target.low()
-            };
-            for (int i = 0; i < WORDS; i++) {
-                // At the first word that differs, jump to the next address.
-                int rest = 2 * (WORDS - 1 - i) + 1;
-                program[at++] = Bpf.load(Bpf.LOAD_WORD, TARGET_OFFSET + Integer.BYTES * i);
-                program[at++] = Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, rest, words[i]);
-            }
-            program[at++] = Bpf.PASS;
+            Bpf.endIfEqual(program, TARGET_OFFSET, target.toBytes(), Bpf.PASS);
         }
-        program[at] = Bpf.DROP;
-        return program;
+        return program.add(Bpf.DROP).build().toArray();
     }
 
     @Override

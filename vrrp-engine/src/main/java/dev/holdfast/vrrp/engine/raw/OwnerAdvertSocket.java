@@ -7,6 +7,7 @@ import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.util.Collection;
+import java.util.stream.LongStream;
 
 /**
  * A packet socket, packet(7): it takes IPv4 datagrams before the kernel drops those whose source is an address of this
@@ -43,17 +44,11 @@ final class OwnerAdvertSocket extends Ipv4Socket {
                 .mapToInt(address -> (int) address.low())
                 .limit((Bpf.MAX_INSTRUCTIONS - 5) / 2)
                 .toArray();
-        long[] program = new long[2 * wanted.length + 5];
-        int at = 0;
-        program[at++] = Bpf.load(Bpf.LOAD_BYTE, PROTOCOL_OFFSET);
-        program[at++] = Bpf.instruction(Bpf.JUMP_IF_EQUAL, 1, 0, Linux.IPPROTO_VRRP);
-        program[at++] = Bpf.DROP;
-        program[at++] = Bpf.load(Bpf.LOAD_WORD, SOURCE_OFFSET);
-        for (int source : wanted) {
-            program[at++] = Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, 1, source);
-            program[at++] = Bpf.PASS;
-        }
-        program[at] = Bpf.DROP;
-        return program;
+        LongStream.Builder program = LongStream.builder()
+                .add(Bpf.load(Bpf.LOAD_BYTE, PROTOCOL_OFFSET))
+                .add(Bpf.instruction(Bpf.JUMP_IF_EQUAL, 1, 0, Linux.IPPROTO_VRRP))
+                .add(Bpf.DROP)
+                .add(Bpf.load(Bpf.LOAD_WORD, SOURCE_OFFSET));
+        return Bpf.passOnly(program, wanted);
     }
 }
