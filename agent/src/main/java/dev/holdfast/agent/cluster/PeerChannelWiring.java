@@ -8,7 +8,6 @@ import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.cluster.peers.SwarmAddresses;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.HoldfastConfig;
-import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.gate.AgentReportFactory;
@@ -19,7 +18,6 @@ import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
 import java.util.List;
@@ -75,8 +73,7 @@ public final class PeerChannelWiring implements AutoCloseable {
     /** Applies the configuration to the channel. */
     public void apply(HoldfastConfig config) {
         localName = config.node();
-        List<InstanceSpec> specs =
-                config.vrrp().instances().stream().map(InstanceConfig::spec).toList();
+        List<InstanceSpec> specs = config.vrrp().specs();
         messenger.apply(config.node(), config.peers(), unicastPeers(specs), ClusterAdverts.virtualAddresses(specs));
     }
 
@@ -126,10 +123,7 @@ public final class PeerChannelWiring implements AutoCloseable {
 
     private static List<InetAddress> unicastPeers(List<InstanceSpec> specs) {
         return specs.stream()
-                .map(InstanceSpec::transport)
-                .filter(Transport.Unicast.class::isInstance)
-                .flatMap(transport -> ((Transport.Unicast) transport).peers().stream())
-                .map(Transport.Peer::address)
+                .flatMap(spec -> spec.transport().peerAddresses().stream())
                 .map(IpAddress::toInetAddress)
                 .distinct()
                 .toList();

@@ -30,7 +30,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Reads the {@code holdfast.vrrp} section for {@link HoconLoader}, above all its instances (virtual routers). It
@@ -288,9 +287,7 @@ final class InstanceReader {
     }
 
     private static Set<IpAddress> collectAddresses(InstanceSpec spec) {
-        return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
-                .map(VipAddress::address)
-                .collect(Collectors.toSet());
+        return spec.allAddresses().map(VipAddress::address).collect(Collectors.toSet());
     }
 
     private void checkAddresses(

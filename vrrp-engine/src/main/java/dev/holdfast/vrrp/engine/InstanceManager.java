@@ -293,7 +293,7 @@ final class InstanceManager {
         specs.forEach(spec -> wanted.put(spec.id(), spec));
         virtualAddresses.clear();
         for (InstanceSpec spec : specs) {
-            Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
+            spec.allAddresses()
                     .forEach(vip -> virtualAddresses.add(new LinkAddress(spec.claimsDeviceOf(vip), vip.address())));
         }
 

@@ -98,9 +98,7 @@ final class SpecCheck {
                         .source()
                         .filter(a -> a.family() != spec.family())
                         .isPresent()
-                || (spec.transport() instanceof Transport.Unicast unicast
-                        && unicast.peers().stream()
-                                .anyMatch(peer -> peer.address().family() != spec.family()));
+                || spec.transport().peerAddresses().stream().anyMatch(peer -> peer.family() != spec.family());
         if (spec.transport() instanceof Transport.Multicast multicast) {
             IpAddress group = multicast.group(spec.family());
             if (group.family() != spec.family() || !group.isMulticast()) {

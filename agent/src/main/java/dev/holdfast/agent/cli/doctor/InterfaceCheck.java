@@ -15,7 +15,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The {@link Doctor}'s checks of a VRRP instance's network interface: link, subnet, bridge or bond, and Wi-Fi. */
 final class InterfaceCheck {
@@ -119,8 +118,7 @@ final class InterfaceCheck {
             return List.of();
         }
         List<Finding> findings = new ArrayList<>();
-        for (VipAddress vip : Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
-                .toList()) {
+        for (VipAddress vip : spec.allAddresses().toList()) {
             String device = spec.deviceOf(vip);
             // For IPv4, the kernel uses a subnet's first address as the source.
             List<IpAddress> subnet = addressesInSubnetOf(vip, device, interfaces);

@@ -22,7 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Runs the {@link Doctor}'s network checks for all VRRP instances. It gathers the interfaces, keepalived's instances
@@ -49,7 +48,7 @@ record NetworkChecks(
         List<InstanceSpec> specs = config.vrrp().specs();
         progress.accept("interfaces");
         Set<IpAddress> virtualAddresses = specs.stream()
-                .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
+                .flatMap(InstanceSpec::allAddresses)
                 .map(VipAddress::address)
                 .collect(Collectors.toSet());
         List<InstanceSpec> runningKeepalived = host.findRunningKeepalivedInstances();

@@ -190,7 +190,7 @@ public final class ClusterAdverts {
     /** Returns the virtual addresses of all these instances. */
     public static Set<InetAddress> virtualAddresses(List<InstanceSpec> specs) {
         return specs.stream()
-                .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
+                .flatMap(InstanceSpec::allAddresses)
                 .map(vip -> vip.address().toInetAddress())
                 .collect(Collectors.toSet());
     }

@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Generates a VRRP instance, called a service router, for each address that services may claim with the
@@ -65,8 +64,7 @@ public final class ServiceRouters {
 
     /** Returns whether the address is one of the instance's virtual addresses. */
     public static boolean hasAddress(InstanceSpec spec, IpAddress address) {
-        return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
-                .anyMatch(vip -> vip.address().equals(address));
+        return spec.allAddresses().anyMatch(vip -> vip.address().equals(address));
     }
 
     /** Returns the configured instance whose virtual address shares the longest prefix with the given address. */

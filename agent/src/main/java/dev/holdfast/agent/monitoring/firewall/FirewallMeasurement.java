@@ -77,7 +77,7 @@ final class FirewallMeasurement {
         }
         // The status does not show which host has a link-local address, so every agent is tried for each.
         List<InetAddress> linkLocal = specs.stream()
-                .flatMap(spec -> FirewallProbePlan.unicastPeers(spec).stream()
+                .flatMap(spec -> spec.transport().peerAddresses().stream()
                         .map(peer -> FirewallProbePlan.toScopedAddress(peer, plan.ifindex(spec))))
                 .filter(InetAddress::isLinkLocalAddress)
                 .distinct()

@@ -59,7 +59,7 @@ record FirewallProbePlan(
                         Manager.endpoints(snapshot.managers()).map(Endpoint::host)));
         boolean isInLocalSubnet = interfaces.stream().anyMatch(nic -> isOnLink(nic, remote));
         boolean isUnicastPeer = config.vrrp().specs().stream()
-                .anyMatch(spec -> unicastPeers(spec).contains(address));
+                .anyMatch(spec -> spec.transport().peerAddresses().contains(address));
         return isInLocalSubnet || isUnicastPeer || nodeAddresses.anyMatch(address.toString()::equals);
     }
 
@@ -72,7 +72,7 @@ record FirewallProbePlan(
     /** Returns the index of the interface on which the address is a unicast peer, or {@link #ANY_INTERFACE}. */
     int ifindexOfPeer(IpAddress peer) {
         return config.vrrp().specs().stream()
-                .filter(spec -> unicastPeers(spec).contains(peer))
+                .filter(spec -> spec.transport().peerAddresses().contains(peer))
                 .mapToInt(this::ifindex)
                 .findFirst()
                 .orElse(ANY_INTERFACE);
@@ -82,7 +82,7 @@ record FirewallProbePlan(
     InetAddress sourceAddressFor(InetAddress remote) throws IOException {
         for (InstanceSpec spec : config.vrrp().specs()) {
             Optional<IpAddress> source = spec.transport().source();
-            if (source.isPresent() && unicastPeers(spec).contains(toIpAddress(remote))) {
+            if (source.isPresent() && spec.transport().peerAddresses().contains(toIpAddress(remote))) {
                 return toScopedAddress(source.get(), ifindex(spec));
             }
         }
@@ -115,7 +115,7 @@ record FirewallProbePlan(
                 packets.put(
                         RequiredTraffic.ofAdverts(spec),
                         vrrpPacket(ifindex, source.orElse(unspecified), multicast.group(spec.family())));
-            } else if (unicastPeers(spec).contains(toIpAddress(remote))
+            } else if (spec.transport().peerAddresses().contains(toIpAddress(remote))
                     && source.stream().allMatch(toIpAddress(local)::equals)) {
                 packets.put(
                         RequiredTraffic.ofAdverts(spec), vrrpPacket(ifindex, toIpAddress(local), toIpAddress(remote)));
@@ -176,12 +176,6 @@ record FirewallProbePlan(
                 .mapToInt(InterfaceInfo::index)
                 .findAny()
                 .orElse(ANY_INTERFACE);
-    }
-
-    static List<IpAddress> unicastPeers(InstanceSpec spec) {
-        return spec.transport() instanceof Transport.Unicast unicast
-                ? unicast.peers().stream().map(Transport.Peer::address).toList()
-                : List.of();
     }
 
     private static boolean isOnLink(InterfaceInfo nic, InetAddress remote) {

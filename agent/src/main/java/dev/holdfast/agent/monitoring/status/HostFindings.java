@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Derives this host's problems ({@link Finding}s) from its {@link AgentStatus}: VRRP faults, rejected adverts,
@@ -250,7 +249,7 @@ public final class HostFindings {
             case HMAC_BAD, UNKNOWN_PEER ->
                 status.instances().stream()
                         .map(instance -> instance.vrrp().spec())
-                        .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
+                        .flatMap(InstanceSpec::allAddresses)
                         .anyMatch(vip -> vip.address().equals(sender.host()));
             default -> false;
         };

@@ -263,8 +263,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
                 new AdvertFrames.Addressing(
                         source,
                         // All hosts may have the same list: this one's own address is no peer.
-                        unicast.peers().stream()
-                                .map(Transport.Peer::address)
+                        unicast.peerAddresses().stream()
                                 .filter(peer -> !peer.equals(source))
                                 .toList(),
                         ifindex,

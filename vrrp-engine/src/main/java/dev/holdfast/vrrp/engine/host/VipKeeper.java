@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The addresses of one instance, on their interfaces if and only if it is MASTER. Failures are reported and retried.
@@ -53,9 +52,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
     }
 
     private static List<VipAddress> allOf(InstanceSpec spec) {
-        return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
-                .distinct()
-                .toList();
+        return spec.allAddresses().distinct().toList();
     }
 
     /** Advertised and excluded ones, in the order of the configuration. */

@@ -11,6 +11,7 @@ import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,6 +113,11 @@ public record InstanceSpec(
     /** The identity of the virtual router, independent of the name; unique on a host. */
     public RouterId id() {
         return new RouterId(interfaceName, family, virtualRouterId, number);
+    }
+
+    /** The advertised addresses, then the excluded ones. */
+    public Stream<VipAddress> allAddresses() {
+        return Stream.concat(addresses.stream(), excludedAddresses.stream());
     }
 
     /** The interface that one of its addresses goes on: the one that the address names, or that of the virtual MAC. */

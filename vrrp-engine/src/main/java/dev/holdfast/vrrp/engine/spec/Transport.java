@@ -3,6 +3,7 @@ package dev.holdfast.vrrp.engine.spec;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Advertisement;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -11,17 +12,18 @@ public sealed interface Transport {
     /** The source address to send from; empty for the interface's own (its first one that is not a virtual address). */
     Optional<IpAddress> source();
 
+    /** The addresses of the peers; none for multicast. */
+    default List<IpAddress> peerAddresses() {
+        return this instanceof Unicast unicast
+                ? unicast.peers().stream().map(Peer::address).toList()
+                : List.of();
+    }
+
     /** Whether two instances with the same virtual router id would receive each other's adverts. */
     default boolean meets(Transport other) {
-        return switch (this) {
-            case Multicast _ -> other instanceof Multicast;
-            case Unicast unicast ->
-                other instanceof Unicast theirs
-                        && unicast.peers().stream()
-                                .map(Peer::address)
-                                .anyMatch(peer -> theirs.peers().stream()
-                                        .anyMatch(their -> their.address().equals(peer)));
-        };
+        return this instanceof Multicast
+                ? other instanceof Multicast
+                : !Collections.disjoint(peerAddresses(), other.peerAddresses());
     }
 
     /**
