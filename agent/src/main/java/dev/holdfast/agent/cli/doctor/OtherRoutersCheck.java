@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.util.ArrayList;
@@ -19,8 +20,6 @@ import java.util.stream.Collectors;
  * in a keepalived on this host.
  */
 final class OtherRoutersCheck {
-    private static final int MAX_VRID = 255;
-
     private OtherRoutersCheck() {}
 
     /** Reports routers that use the instance's id for other addresses, and more than one MASTER of the instance. */
@@ -78,11 +77,7 @@ final class OtherRoutersCheck {
     private static int nextFreeId(Collection<ObservedAdvert> adverts, int taken) {
         Set<Integer> used =
                 adverts.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
-        int candidate = taken;
-        do {
-            candidate = candidate % MAX_VRID + 1;
-        } while (used.contains(candidate) && candidate != taken);
-        return candidate;
+        return RouterId.firstUnused(taken + 1, used).orElse(taken);
     }
 
     /** Reports a stopped but enabled keepalived that will claim the same virtual router or address after a reboot. */

@@ -3,6 +3,7 @@ package dev.holdfast.agent.cli.init;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -21,7 +22,6 @@ import java.util.stream.Stream;
  */
 public final class InitDefaults {
     private static final int DEFAULT_VRID = 51;
-    private static final int MAX_VRID = 255;
     private static final int FIRST_NODE_PRIORITY = 100;
     private static final int PRIORITY_STEP = 10;
     /** Priority 255 is reserved for the owner of an address. */
@@ -121,11 +121,7 @@ public final class InitDefaults {
     public static int findUnusedRouterId(Collection<ObservedAdvert> adverts) {
         Set<Integer> used =
                 adverts.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
-        int candidate = DEFAULT_VRID;
-        while (used.contains(candidate) && used.size() < MAX_VRID) {
-            candidate = candidate % MAX_VRID + 1;
-        }
-        return candidate;
+        return RouterId.firstUnused(DEFAULT_VRID, used).orElse(DEFAULT_VRID);
     }
 
     /**

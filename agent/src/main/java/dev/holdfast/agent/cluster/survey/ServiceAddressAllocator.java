@@ -10,13 +10,13 @@ import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.math.BigInteger;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 
 /**
  * Validates a virtual address that an operator wants to allow for services, and allocates its VRRP virtual
@@ -24,8 +24,6 @@ import java.util.stream.IntStream;
  * allowed, a service can claim it with the {@code holdfast.address} label.
  */
 public final class ServiceAddressAllocator {
-    private static final int MAX_ROUTER_ID = 255;
-
     private ServiceAddressAllocator() {}
 
     /**
@@ -70,17 +68,9 @@ public final class ServiceAddressAllocator {
         config.vrrp().specs().forEach(spec -> usedIds.add(spec.virtualRouterId()));
         list.allowedAddresses().forEach(entry -> usedIds.add(entry.routerId()));
         // Start at the address's last byte, so that concurrent allocations on two hosts choose different ids.
-        long lastByte = address.low() & 0xff;
-        return IntStream.range(0, MAX_ROUTER_ID)
-                .map(step -> wrapToRouterId(lastByte + step))
-                .filter(id -> !usedIds.contains(id))
-                .findFirst()
+        int lastByte = (int) (address.low() & 0xff);
+        return RouterId.firstUnused(lastByte, usedIds)
                 .orElseThrow(() -> new ControlException("too-many: this network has no free virtual router id"));
-    }
-
-    /** Wraps a number around into the range of router ids, 1 to 255. */
-    private static int wrapToRouterId(long number) {
-        return Math.floorMod(number - 1, MAX_ROUTER_ID) + 1;
     }
 
     private static InterfaceInfo findInterface(IpAddress address, List<InstanceSpec> configured, HostSurvey survey)
