@@ -114,6 +114,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         } catch (InitRefusedException | EngineException e) {
             return output.reportFailure(String.valueOf(e.getMessage()));
+        } catch (ConfigException e) {
+            return output.reportInvalidConfig(e);
         } catch (IOException e) {
             return output.reportFailure(file + " can't be written: " + e);
         } catch (InterruptedException e) {
@@ -133,13 +135,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /** Imports the keepalived.conf, writes the result, and offers to switch the services. */
-    private ExitCode importKeepalived(ParseResult parsed, Path file) throws IOException, InterruptedException {
-        KeepalivedImporter.ImportResult imported;
-        try {
-            imported = KeepalivedImporter.importForThisHost(keepalivedConf);
-        } catch (ConfigException e) {
-            return output.reportInvalidConfig(e);
-        }
+    private ExitCode importKeepalived(ParseResult parsed, Path file)
+            throws ConfigException, IOException, InterruptedException {
+        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importForThisHost(keepalivedConf);
         output.printWarnings(imported.warnings());
         boolean hasErrors = imported.warnings().stream().anyMatch(ConfigWarning::isError);
         if (hasErrors && !parsed.hasMatchedOption("--force")) {
@@ -149,13 +147,13 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
         Optional<URI> alertUrl =
                 EffectiveSettings.parseSharedAlertUrl(parsed.matchedOptionValue("--alerts", EffectiveSettings.OFF));
-        ExitCode writeResult = checkAndWrite(
+        checkAndWrite(
                 createDraft(parsed, file, imported.hocon(), alertUrl),
                 imported.warnings(),
                 file,
                 "Wrote " + file + ", for this host. Run holdfast init on the other hosts too.\n" + SHARE_TOKEN_HINT);
-        if (writeResult != ExitCode.DONE || file.equals(STDOUT)) {
-            return writeResult;
+        if (file.equals(STDOUT)) {
+            return ExitCode.DONE;
         }
         boolean usesUnsupportedFeatures = imported.warnings().stream()
                 .flatMap(warning -> warning.key().stream())
@@ -193,7 +191,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     /** Writes a new configuration, offers to start the service, and prints the steps for the other hosts. */
     private ExitCode createConfiguration(
             ParseResult parsed, InitWizard wizard, InitWizard.VipLocation location, Path file)
-            throws IOException, InitRefusedException, InterruptedException {
+            throws ConfigException, IOException, InitRefusedException, InterruptedException {
         InitConfigFile configFile = wizard.collectSettings(location);
         String address = location.vip().address().toString();
         Optional<URI> alerts = wizard.chooseAlertUrl();
@@ -216,9 +214,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                                 + ", with mode 600. To make one: openssl rand -hex 32");
             }
         }
-        ExitCode writeResult = checkAndWrite(draft, List.of(), file, "Wrote " + file + ".");
-        if (writeResult != ExitCode.DONE || file.equals(STDOUT)) {
-            return writeResult;
+        checkAndWrite(draft, List.of(), file, "Wrote " + file + ".");
+        if (file.equals(STDOUT)) {
+            return ExitCode.DONE;
         }
         ExitCode startResult = ServiceStarter.onThisHost(output).offerToStart(file, wizard.isInteractive());
         output.out().println(nextSteps);
@@ -256,8 +254,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
      * @param printedWarnings warnings that were printed already
      * @param nextSteps the message to print after writing
      */
-    private ExitCode checkAndWrite(ConfigDraft draft, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
-            throws IOException {
+    private void checkAndWrite(ConfigDraft draft, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
+            throws ConfigException, IOException {
         boolean toStdout = file.equals(STDOUT);
         try (draft) {
             LoadedConfig loaded = toStdout
@@ -276,9 +274,6 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 draft.commit();
                 output.out().println(nextSteps);
             }
-            return ExitCode.DONE;
-        } catch (ConfigException e) {
-            return output.reportInvalidConfig(e);
         }
     }
 

@@ -84,7 +84,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) throws ControlException, InterruptedException {
+    public ExitCode run(ParseResult parsed) throws ConfigException, ControlException, InterruptedException {
         Path file = parsed.matchedOptionValue("--output", DefaultPaths.CONFIG_FILE);
         boolean force = parsed.hasMatchedOption("--force");
         try {
@@ -110,8 +110,6 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         } catch (InitRefusedException | EngineException | GeneralSecurityException e) {
             return output.reportFailure(e.getMessage() + ". Nothing was written");
-        } catch (ConfigException e) {
-            return output.reportInvalidConfig(e);
         } catch (IOException e) {
             return output.reportFailure(file + " can't be written: " + e);
         }

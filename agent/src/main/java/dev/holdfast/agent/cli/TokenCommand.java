@@ -29,7 +29,7 @@ record TokenCommand(Output output) implements Subcommand {
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) throws ControlException {
+    public ExitCode run(ParseResult parsed) throws ConfigException, ControlException {
         Path file = parsed.hasMatchedOption("-c")
                 ? parsed.matchedOptionValue("-c", DefaultPaths.CONFIG_FILE)
                 : ReloadCommand.findRunningConfigFile(parsed).orElse(DefaultPaths.CONFIG_FILE);
@@ -55,8 +55,6 @@ record TokenCommand(Output output) implements Subcommand {
             // The running agent needs the new token. The reload's messages must not mix with it on standard output.
             Output stderrOnly = new Output(output.err(), output.err(), output.terminal());
             return new ReloadCommand(stderrOnly).run(parsed);
-        } catch (ConfigException e) {
-            return output.reportInvalidConfig(e);
         } catch (IOException e) {
             return output.reportFailure(file + " can't be read or changed; use sudo: " + e);
         }
