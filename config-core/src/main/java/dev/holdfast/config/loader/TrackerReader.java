@@ -18,7 +18,6 @@ import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -234,15 +233,11 @@ final class TrackerReader {
     }
 
     static Path parseAbsolutePath(String text) {
-        try {
-            Path path = Path.of(text);
-            if (!path.isAbsolute() || path.getFileName() == null || text.endsWith("/")) {
-                throw new IllegalArgumentException(ACCEPTED_PATH);
-            }
-            return path.normalize();
-        } catch (InvalidPathException e) {
-            throw new IllegalArgumentException(ACCEPTED_PATH, e);
+        Path path = Path.of(text);
+        if (!path.isAbsolute() || path.getFileName() == null || text.endsWith("/")) {
+            throw new IllegalArgumentException(ACCEPTED_PATH);
         }
+        return path.normalize();
     }
 
     private ProcessConfig readProcess(String name, HoconSection section) {

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -80,10 +79,7 @@ public final class ControlClient {
             Thread timer = closeOnTimeout(channel, timedOut);
             try {
                 channel.connect(UnixDomainSocketAddress.of(socket));
-                ByteBuffer out = ByteBuffer.wrap(request.getBytes(StandardCharsets.UTF_8));
-                while (out.hasRemaining()) {
-                    channel.write(out);
-                }
+                Channels.newOutputStream(channel).write(request.getBytes(StandardCharsets.UTF_8));
                 return readAll(channel);
             } finally {
                 timer.interrupt();

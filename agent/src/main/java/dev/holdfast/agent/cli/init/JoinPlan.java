@@ -7,14 +7,13 @@ import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.peer.net.SocketAddresses;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
-import java.net.Inet6Address;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -139,14 +138,9 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
         return members.members().stream()
                 .filter(member -> !member.name().equals(name) && !isThisHost(member))
                 .flatMap(member -> member.details().endpoints().stream().limit(1))
-                .map(JoinPlan::formatSeed)
+                .map(SocketAddresses::format)
                 .distinct()
                 .toList();
-    }
-
-    private static String formatSeed(InetSocketAddress endpoint) {
-        String format = endpoint.getAddress() instanceof Inet6Address ? "[%s]:%s" : "%s:%s";
-        return format.formatted(endpoint.getAddress().getHostAddress(), endpoint.getPort());
     }
 
     /** Refuses to keep a configuration that shares no virtual router with the cluster. */

@@ -33,14 +33,10 @@ public final class SwarmClassifier {
         UNKNOWN;
 
         static LocalNodeState parse(String text) {
-            return switch (text.toLowerCase(Locale.ROOT)) {
-                case "inactive", "" -> INACTIVE;
-                case "pending" -> PENDING;
-                case "active" -> ACTIVE;
-                case "error" -> ERROR;
-                case "locked" -> LOCKED;
-                default -> UNKNOWN;
-            };
+            return text.isEmpty()
+                    ? INACTIVE
+                    : LabelledEnum.parse(LocalNodeState.class, text.toLowerCase(Locale.ROOT))
+                            .orElse(UNKNOWN);
         }
     }
 
