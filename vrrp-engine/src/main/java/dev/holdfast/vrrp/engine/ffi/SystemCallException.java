@@ -2,20 +2,12 @@ package dev.holdfast.vrrp.engine.ffi;
 
 /** A system call that was needed has failed. */
 public final class SystemCallException extends RuntimeException {
-    private final int errno;
-
     /**
      * @param what what could not be done, as the start of a sentence
      * @param result what {@link Libc} returned
      */
     public SystemCallException(String what, long result) {
         super(what + ": " + Errno.describe(result));
-        this.errno = (int) Math.abs(result);
-    }
-
-    /** The positive error number. */
-    public int errno() {
-        return errno;
     }
 
     /** Returns the result of a call, or throws if it is an error. */

@@ -56,8 +56,8 @@ class UnixDatagramTest {
         String name = folder.resolve("nobody").toString();
 
         assertThatThrownBy(() -> UnixDatagram.send(name, TEXT))
-                .isInstanceOfSatisfying(
-                        SystemCallException.class, e -> assertThat(e.errno()).isEqualTo(Errno.ENOENT.number()))
+                .isInstanceOf(SystemCallException.class)
+                .hasMessageContaining(Errno.describe(-Errno.ENOENT.number()))
                 .hasMessageContaining(name);
     }
 
