@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cluster.survey;
 
-import java.util.Locale;
+import dev.holdfast.swarm.core.reason.LabelledEnum;
 
 /**
  * Thrown when {@code holdfast init} or {@code holdfast join} refuses to write a configuration, usually because
@@ -26,7 +26,7 @@ public final class InitRefusedException extends Exception {
     }
 
     /** The reasons for a refusal. The Javadoc of each constant is copied into the reference documentation. */
-    public enum InitRefusal {
+    public enum InitRefusal implements LabelledEnum {
         /** A cluster has the address, and a host needs its token to take part. */
         CLUSTER_RUNS,
         /** The token is not the cluster's. */
@@ -58,11 +58,6 @@ public final class InitRefusedException extends Exception {
         /** The interface has no link, so no other host can be heard. */
         NO_LINK,
         /** This process may not listen to advertisements. */
-        CAN_NOT_LISTEN;
-
-        /** Returns the name used in messages, for example {@code address-taken}. */
-        public String label() {
-            return name().toLowerCase(Locale.ROOT).replace('_', '-');
-        }
+        CAN_NOT_LISTEN
     }
 }

@@ -28,9 +28,8 @@ final class ProcessMeters extends SnapshotMeters<AgentStatus> {
                 registry,
                 "holdfast.alerts",
                 "Messages delivered, and attempts that failed",
-                status -> Stream.of(
-                        row(status.alerts().delivered(), "result", "success"),
-                        row(status.alerts().failed(), "result", "failure")));
+                status -> successAndFailureRows(
+                        status.alerts().delivered(), status.alerts().failed()));
         counter(
                 registry,
                 "holdfast.http.refused",
