@@ -37,8 +37,8 @@
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
-    <bouncycastle.version>1.87</bouncycastle.version>
     <docker-java.version>3.7.1</docker-java.version>
+    <elytron.version>2.9.4.Final</elytron.version>
     <errorprone.version>2.54.0</errorprone.version>
     <!-- 5.7 lacks a constructor that docker-java 3.7.1 calls. -->
     <httpclient.version>5.6.5</httpclient.version>
@@ -162,21 +162,10 @@
         <artifactId>palantir-java-format</artifactId>
         <version>${palantir-java-format.version}</version>
       </dependency>
-      <!-- All three, so that they have one version. -->
       <dependency>
-        <groupId>org.bouncycastle</groupId>
-        <artifactId>bcpkix-jdk18on</artifactId>
-        <version>${bouncycastle.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.bouncycastle</groupId>
-        <artifactId>bcprov-jdk18on</artifactId>
-        <version>${bouncycastle.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.bouncycastle</groupId>
-        <artifactId>bcutil-jdk18on</artifactId>
-        <version>${bouncycastle.version}</version>
+        <groupId>org.wildfly.security</groupId>
+        <artifactId>wildfly-elytron-x500-cert</artifactId>
+        <version>${elytron.version}</version>
       </dependency>
       <!-- Newer than docker-java asks for: older ones have open advisories. -->
       <dependency>

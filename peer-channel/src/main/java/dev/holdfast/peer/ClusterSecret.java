@@ -1,14 +1,20 @@
 package dev.holdfast.peer;
 
+import java.math.BigInteger;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HexFormat;
+import javax.crypto.KDF;
+import javax.crypto.spec.HKDFParameterSpec;
+import javax.security.auth.x500.X500Principal;
 
 /**
- * The secret that all agents of a cluster share, which users know as the "token". The TLS certificate authority
+ * The secret that all agents of a cluster share, which users know as the "token". The proofs in the TLS certificates
  * and the key that signs VRRP adverts are derived from it. The secret must be random, because anybody who can
  * connect to an agent can test guesses offline.
  */
@@ -24,6 +30,11 @@ public final class ClusterSecret {
             "32..1024 bytes of text, or hex: and 64..2048 hexadecimal digits (openssl rand -hex 32 makes one)";
 
     private static final String HEX_PREFIX = "hex:";
+    private static final byte[] SALT = "holdfast peer channel".getBytes(StandardCharsets.UTF_8);
+    private static final int HINT_BYTES = 16;
+
+    /** With its sign, a serial number may have 20 bytes (RFC 5280, section 4.1.2.2). */
+    private static final int SERIAL_BYTES = 19;
 
     private final byte[] bytes;
 
@@ -82,17 +93,39 @@ public final class ClusterSecret {
         return 1 + Byte.toUnsignedInt(derive("advert key id, 1", 1)[0]) % 255;
     }
 
-    /** Derives a value for one purpose. The purpose strings are part of the protocol and must never change. */
+    /**
+     * Returns the serial number that a certificate must have. It is a message authentication code, so only a holder of
+     * the secret can compute it, and it fits no other key or subject.
+     */
+    BigInteger certificateSerial(PublicKey key, X500Principal subject) {
+        String purpose = "certificate, 1, " + HexFormat.of().formatHex(key.getEncoded()) + ", " + subject.getName();
+        return new BigInteger(1, derive(purpose, SERIAL_BYTES));
+    }
+
+    /**
+     * Returns the TLS server name (SNI) that a client sends as a hint that it knows the secret. The hint travels in
+     * clear text and so authenticates nobody. The server only uses it to prioritize handshakes during a connection
+     * flood.
+     *
+     * @param server is part of the derivation, so that a hint captured at one server is useless at another
+     */
+    String serverNameHint(InetAddress server) {
+        return "k"
+                + HexFormat.of()
+                        .formatHex(derive("knock, 2, " + HexFormat.of().formatHex(server.getAddress()), HINT_BYTES));
+    }
+
+    /** Derives a value with HKDF (RFC 5869). The purpose strings are part of the protocol and must never change. */
     private byte[] derive(String purpose, int length) {
         try {
-            return CertificateAuthority.derive(this, purpose, length);
+            return KDF.getInstance("HKDF-SHA256")
+                    .deriveData(HKDFParameterSpec.ofExtract()
+                            .addIKM(bytes)
+                            .addSalt(SALT)
+                            .thenExpand(purpose.getBytes(StandardCharsets.UTF_8), length));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("every JDK has HKDF", e);
         }
-    }
-
-    byte[] bytes() {
-        return bytes.clone();
     }
 
     @Override

@@ -170,7 +170,7 @@ final class PeerServer implements AutoCloseable {
         }
 
         /**
-         * Checks the ClientHello for the {@linkplain CertificateAuthority#serverNameHint server name hint}, and delays the
+         * Checks the ClientHello for the {@linkplain ClusterSecret#serverNameHint server name hint}, and delays the
          * handshake until the rate limit permits it.
          */
         private final class HandshakeThrottle extends AbstractSniHandler<Boolean> {

@@ -2,8 +2,7 @@ package dev.holdfast.peer;
 
 import java.math.BigInteger;
 import java.net.Socket;
-import java.security.GeneralSecurityException;
-import java.security.PublicKey;
+import java.security.MessageDigest;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -14,24 +13,24 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trusts a certificate if and only if the {@link CertificateAuthority} of one of the cluster's secrets signed
- * it. Host names and validity dates are not checked, because an agent's address proves nothing and its clock may
- * be wrong.
+ * Trusts a certificate if and only if its {@linkplain ClusterSecret#certificateSerial serial number} fits its key, its
+ * subject and one of the cluster's secrets. The handshake proves that the peer has that key. The other fields are not
+ * used: an agent's address proves nothing, and its clock may be wrong.
  */
 final class PeerTrustManager extends X509ExtendedTrustManager {
     private static final Pattern SUBJECT = Pattern.compile("CN=([A-Za-z0-9._-]{1,253})");
 
-    private final List<PublicKey> authorities;
+    private final List<ClusterSecret> secrets;
 
-    PeerTrustManager(List<PublicKey> authorities) {
-        this.authorities = List.copyOf(authorities);
+    PeerTrustManager(List<ClusterSecret> secrets) {
+        this.secrets = List.copyOf(secrets);
     }
 
     /**
      * The identity in a verified certificate.
      *
      * @param name the agent's name
-     * @param serial the certificate's serial number, which is random and changes when the agent restarts
+     * @param serial the certificate's serial number, which changes with the key when the agent restarts
      */
     record AuthenticatedPeer(String name, BigInteger serial) {}
 
@@ -55,13 +54,13 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
         if (chain == null || chain.length != 1 || !(chain[0] instanceof X509Certificate certificate)) {
             throw new UntrustedCertificateException(PeerRefusal.WRONG_TOKEN);
         }
-        if (authorities.stream().noneMatch(authority -> isSignedBy(certificate, authority))) {
+        if (secrets.stream().noneMatch(secret -> vouchesFor(secret, certificate))) {
             throw new UntrustedCertificateException(PeerRefusal.WRONG_TOKEN);
         }
         var _ = identify(certificate);
     }
 
-    /** Extracts the peer's identity from a certificate whose signature was already verified. */
+    /** Extracts the peer's identity from a certificate that was already verified. */
     static AuthenticatedPeer identify(X509Certificate certificate) throws UntrustedCertificateException {
         var subject = SUBJECT.matcher(certificate.getSubjectX500Principal().getName());
         if (!subject.matches()) {
@@ -70,13 +69,11 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
         return new AuthenticatedPeer(subject.group(1), certificate.getSerialNumber());
     }
 
-    private static boolean isSignedBy(X509Certificate certificate, PublicKey authority) {
-        try {
-            certificate.verify(authority);
-            return true;
-        } catch (GeneralSecurityException e) {
-            return false;
-        }
+    private static boolean vouchesFor(ClusterSecret secret, X509Certificate certificate) {
+        BigInteger expected =
+                secret.certificateSerial(certificate.getPublicKey(), certificate.getSubjectX500Principal());
+        return MessageDigest.isEqual(
+                expected.toByteArray(), certificate.getSerialNumber().toByteArray());
     }
 
     @Override

@@ -1,6 +1,5 @@
 package dev.holdfast.peer;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -9,12 +8,11 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.PrivateKey;
-import java.security.SecureRandom;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.security.spec.ECGenParameterSpec;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Date;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
@@ -23,20 +21,16 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
-import org.bouncycastle.asn1.x500.X500Name;
-import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
-import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import javax.security.auth.x500.X500Principal;
+import org.wildfly.security.x500.cert.X509CertificateBuilder;
 
 /**
- * An agent's TLS configuration. It generates a key pair, has the {@link CertificateAuthority} of the cluster's
- * secret sign a certificate for it, and trusts only certificates that were signed the same way. Nothing is
- * stored on disk.
+ * An agent's TLS configuration. It generates a key pair and a self-signed certificate, whose {@linkplain
+ * ClusterSecret#certificateSerial serial number} proves that it has the cluster's secret. Nothing is stored on disk.
  */
 final class TlsIdentity {
 
-    private static final String ISSUER = "CN=holdfast";
     private static final String ALIAS = "agent";
-    private static final int SERIAL_BITS = 127;
 
     /**
      * A session timeout above the 7 days that RFC 8446, section 4.6.1, allows for tickets. The JDK then issues no
@@ -45,37 +39,34 @@ final class TlsIdentity {
     private static final int NO_TICKETS_SECONDS = 8 * 24 * 3600;
 
     private final String name;
-    private final BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0);
+    private final BigInteger serial;
     private final List<ClusterSecret> secrets;
     private final SSLContext context;
 
     /**
      * Creates a new key and certificate.
      *
-     * @param secrets the first secret signs the certificate; peers may use any of them
+     * @param secrets the first secret vouches for the certificate; peers may use any of them
      */
     TlsIdentity(String name, List<ClusterSecret> secrets) throws GeneralSecurityException {
         this.name = name;
         this.secrets = List.copyOf(secrets);
-        List<KeyPair> authorities = new ArrayList<>();
-        for (ClusterSecret secret : secrets) {
-            authorities.add(CertificateAuthority.deriveKeyPair(secret));
-        }
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-        generator.initialize(CertificateAuthority.curveParameters());
+        generator.initialize(new ECGenParameterSpec("secp256r1"));
         KeyPair keyPair = generator.generateKeyPair();
-        PeerTrustManager trust = new PeerTrustManager(
-                authorities.stream().map(KeyPair::getPublic).toList());
-        X509Certificate certificate =
-                issueCertificate(keyPair, authorities.getFirst().getPrivate());
+        X500Principal subject = new X500Principal("CN=" + name);
+        this.serial = secrets.getFirst().certificateSerial(keyPair.getPublic(), subject);
+        X509Certificate certificate = selfSigned(keyPair, subject, serial);
         this.context = SSLContext.getInstance("TLSv1.3");
-        context.init(keyManagers(keyPair.getPrivate(), certificate), new TrustManager[] {trust}, null);
+        context.init(
+                keyManagers(keyPair.getPrivate(), certificate),
+                new TrustManager[] {new PeerTrustManager(secrets)},
+                null);
         context.getServerSessionContext().setSessionTimeout(NO_TICKETS_SECONDS);
     }
 
     /** Returns key managers that offer this key and certificate. The store stays in memory. */
-    private static KeyManager[] keyManagers(PrivateKey key, X509Certificate certificate)
-            throws GeneralSecurityException {
+    static KeyManager[] keyManagers(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
         // Not PKCS12, whose key derivation would slow down the start and protect nothing.
         KeyStore store = KeyStore.getInstance("JKS");
         try {
@@ -90,24 +81,19 @@ final class TlsIdentity {
         return factory.getKeyManagers();
     }
 
-    /** Issues this agent's certificate. It never expires, because the hosts' clocks may be wrong. */
-    private X509Certificate issueCertificate(KeyPair keyPair, PrivateKey authority) throws GeneralSecurityException {
-        try {
-            var holder = new JcaX509v3CertificateBuilder(
-                            new X500Name(ISSUER),
-                            serial,
-                            Date.from(Instant.EPOCH),
-                            Date.from(Instant.parse("9999-12-31T23:59:59Z")),
-                            new X500Name("CN=" + name),
-                            keyPair.getPublic())
-                    .build(new JcaContentSignerBuilder("SHA256withECDSA").build(authority));
-            return (X509Certificate) CertificateFactory.getInstance("X.509")
-                    .generateCertificate(new ByteArrayInputStream(holder.getEncoded()));
-        } catch (Exception e) {
-            // Catching a Bouncy Castle exception by name would load it with this class, and verifying its signed jar
-            // would slow down the start of every command.
-            throw new GeneralSecurityException("cannot create a certificate", e);
-        }
+    /** Returns a certificate that never expires, because the hosts' clocks may be wrong. */
+    static X509Certificate selfSigned(KeyPair keyPair, X500Principal subject, BigInteger serial)
+            throws GeneralSecurityException {
+        return new X509CertificateBuilder()
+                .setSerialNumber(serial)
+                .setIssuerDn(subject)
+                .setSubjectDn(subject)
+                .setNotValidBefore(Instant.EPOCH.atZone(ZoneOffset.UTC))
+                .setNotValidAfter(ZonedDateTime.parse("9999-12-31T23:59:59Z"))
+                .setPublicKey(keyPair.getPublic())
+                .setSigningKey(keyPair.getPrivate())
+                .setSignatureAlgorithmName("SHA256withECDSA")
+                .build();
     }
 
     String name() {
@@ -118,8 +104,7 @@ final class TlsIdentity {
     SSLEngine newClientEngine(InetAddress server) {
         SSLEngine engine = newEngine(/* clientMode= */ true);
         SSLParameters parameters = engine.getSSLParameters();
-        parameters.setServerNames(
-                List.of(new SNIHostName(CertificateAuthority.serverNameHint(secrets.getFirst(), server))));
+        parameters.setServerNames(List.of(new SNIHostName(secrets.getFirst().serverNameHint(server))));
         engine.setSSLParameters(parameters);
         return engine;
     }
@@ -137,10 +122,9 @@ final class TlsIdentity {
         return engine;
     }
 
-    /** Returns whether a server name is the {@linkplain CertificateAuthority#serverNameHint hint} for an accepted secret. */
+    /** Returns whether a server name is the {@linkplain ClusterSecret#serverNameHint hint} for an accepted secret. */
     boolean isServerNameHint(String serverName, InetAddress localAddress) {
-        return secrets.stream()
-                .anyMatch(secret -> serverName.equals(CertificateAuthority.serverNameHint(secret, localAddress)));
+        return secrets.stream().anyMatch(secret -> serverName.equals(secret.serverNameHint(localAddress)));
     }
 
     SSLContext context() {

@@ -7,7 +7,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the peer channel stays independent of the other modules and of Bouncy Castle's JCA providers. */
+/** Checks that the peer channel stays independent of the other modules . */
 class ArchitectureTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
@@ -20,15 +20,6 @@ class ArchitectureTest {
                 .dependOnClassesThat()
                 .resideInAnyPackage(
                         "dev.holdfast.vrrp..", "dev.holdfast.swarm..", "dev.holdfast.agent..", "com.fasterxml..")
-                .check(CLASSES);
-    }
-
-    @Test
-    void doesNotUseBouncyCastleProviders() {
-        noClasses()
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("org.bouncycastle.jce.provider..", "org.bouncycastle.jsse..")
                 .check(CLASSES);
     }
 }
