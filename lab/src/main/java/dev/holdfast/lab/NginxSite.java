@@ -5,7 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The nginx example on two managers and a worker, a client of it, and what can injectEvent to it. */
+/** The nginx example on two managers and a worker, a client of it, and what can happen to it. */
 public final class NginxSite {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 

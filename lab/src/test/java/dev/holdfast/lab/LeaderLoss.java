@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/** What can injectEvent to the host that leads, while the other managers are a quorum: nobody may force. */
+/** What can happen to the host that leads, while the other managers are a quorum: nobody may force. */
 enum LeaderLoss implements SwarmTrial.Scenario {
     /** The network fails somewhere and tells nobody. */
     CUT("leader's host silently cut") {

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** All that can injectEvent to Swarms of 2, 3 and 5 managers: {@code ./dev soak swarm}. The small ones are {@link SwarmTrialsTest}. */
+/** All that can happen to Swarms of 2, 3 and 5 managers: {@code ./dev soak swarm}. The small ones are {@link SwarmTrialsTest}. */
 @EndToEnd
 @Tag("soak")
 @Tag("swarm-matrix")

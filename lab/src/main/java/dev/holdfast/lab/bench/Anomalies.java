@@ -1,7 +1,7 @@
 package dev.holdfast.lab.bench;
 
 /**
- * What must not injectEvent while nothing is wrong with the network.
+ * What must not happen while nothing is wrong with the network.
  *
  * @param taken how often an instance of the lower priority became MASTER
  * @param left how often an instance of the higher priority stopped being MASTER, or could not become it

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -15,6 +16,9 @@ import java.util.stream.Collectors;
  * for wrong usage.
  */
 public final class Bench {
+    /** The property in which ./dev names the image that the lab starts. */
+    private static final String HOME = "holdfast.home";
+
     private Bench() {}
 
     /** Runs it. */
@@ -61,7 +65,9 @@ public final class Bench {
         for (Contender contender : Contender.values()) {
             System.err.printf("bench: %s: %s (load %.2f)%n", contender.label(), figure.title(), Machine.load());
             try {
-                readings.put(contender, figure.measure(contender, plan));
+                Map<String, Reading> measured = figure.measure(contender, plan);
+                readings.put(
+                        contender, contender == Contender.HOLDFAST ? withBaseline(measured, figure, plan) : measured);
             } catch (LabException e) {
                 // One that cannot be measured must not cost the others.
                 System.err.println("bench: not measured: " + e.getMessage());
@@ -71,6 +77,25 @@ public final class Bench {
             }
         }
         return new Result(figure, readings);
+    }
+
+    /** Measures the build that {@code BASELINE} names too, if any, and notes its values and the ratios. */
+    private static Map<String, Reading> withBaseline(Map<String, Reading> ours, Figure figure, Plan plan) {
+        String baseline = System.getenv("BASELINE");
+        if (baseline == null) {
+            return ours;
+        }
+        System.err.printf("bench: baseline: %s (load %.2f)%n", figure.title(), Machine.load());
+        String home = System.setProperty(HOME, baseline);
+        try {
+            Map<String, Reading> noted = new HashMap<>(ours);
+            figure.measure(Contender.HOLDFAST, plan)
+                    .forEach(
+                            (key, theirs) -> noted.computeIfPresent(key, (_, reading) -> reading.comparedWith(theirs)));
+            return noted;
+        } finally {
+            System.setProperty(HOME, home);
+        }
     }
 
     private static String firstLine(LabException e) {

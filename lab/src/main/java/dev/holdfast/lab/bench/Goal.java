@@ -93,6 +93,19 @@ sealed interface Goal {
         }
     }
 
+    /** At most this much above keepalived's value. */
+    record BeyondTheirs(double margin) implements Goal {
+        @Override
+        public Verdict judge(OptionalDouble ours, OptionalDouble theirs) {
+            return theirs.isEmpty() ? Verdict.UNKNOWN : verdict(ours, theirs.getAsDouble() + margin);
+        }
+
+        @Override
+        public String text() {
+            return "at most " + Numbers.text(margin) + " above keepalived's";
+        }
+    }
+
     /** All of them: one missed is missed, whatever is unknown of the others. */
     record All(List<Goal> goals) implements Goal {
         @Override

@@ -11,7 +11,7 @@ import java.util.Map;
 
 /** Resident memory with one virtual router. Holdfast is one of three managers, set up by init and join, and is in use. */
 record Memory() implements Figure {
-    private static final double LIMIT_MEGABYTES = 160;
+    private static final double LIMIT_MEGABYTES = 140;
     private static final Duration SCRAPE_INTERVAL = Duration.ofSeconds(15);
 
     @Override

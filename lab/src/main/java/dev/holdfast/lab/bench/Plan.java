@@ -12,6 +12,7 @@ import java.time.Duration;
  * @param busy how long the cores are kept busy
  * @param kills how often a MASTER is killed
  * @param starts how often a start is timed
+ * @param restarts how often a restart is timed under each limit
  * @param memory after which time the memory is read
  * @param heals how often a Swarm loses managers
  * @param healWatch after which time from their return the Swarm is looked at
@@ -24,6 +25,7 @@ record Plan(
         Duration busy,
         int kills,
         int starts,
+        int restarts,
         Duration memory,
         int heals,
         Duration healWatch) {
@@ -36,6 +38,7 @@ record Plan(
             Duration.ofSeconds(60),
             5,
             10,
+            7,
             Duration.ofMinutes(30),
             3,
             Duration.ofMinutes(5));
@@ -49,6 +52,7 @@ record Plan(
             Duration.ofSeconds(20),
             1,
             5,
+            3,
             Duration.ofSeconds(30),
             1,
             Duration.ofMinutes(2));

@@ -37,6 +37,7 @@ enum Suite {
                         new BusyCores(),
                         new AfterKill(),
                         new StartUp(),
+                        new SmallHost(),
                         new Memory());
             case HEAL ->
                 List.of(

@@ -28,6 +28,10 @@ record Usage(long cpuTicks, long residentBytes) {
         return new Usage(cpuTicks + other.cpuTicks, residentBytes + other.residentBytes);
     }
 
+    double cpuSeconds() {
+        return cpuTicks / TICKS_PER_SECOND;
+    }
+
     /** The CPU time from an earlier look to this one, in percent of one core. */
     double percentOfACoreSince(Usage earlier, double seconds) {
         return (cpuTicks - earlier.cpuTicks) / TICKS_PER_SECOND / seconds * 100;

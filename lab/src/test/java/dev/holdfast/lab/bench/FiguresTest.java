@@ -19,6 +19,7 @@ class FiguresTest {
             Duration.ofSeconds(1),
             1,
             1,
+            1,
             Duration.ofSeconds(1),
             1,
             Duration.ofSeconds(1));

@@ -1,0 +1,229 @@
+package dev.holdfast.lab.bench;
+
+import dev.holdfast.lab.AgentCluster;
+import dev.holdfast.lab.AgentProcess;
+import dev.holdfast.lab.AlertReceiver;
+import dev.holdfast.lab.Await;
+import dev.holdfast.lab.CpuLimit;
+import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.Host;
+import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.LabProcess;
+import dev.holdfast.lab.ShortRequests;
+import dev.holdfast.lab.Swarm;
+import dev.holdfast.lab.SwarmCluster;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+
+/** What a start and a status cost, on three managers of which only the first runs the proxy. A quarter of a core stands for a busy Raspberry Pi. */
+record SmallHost() implements Figure {
+    /** Longer than the delay of every alarm. */
+    private static final Duration WATCH_AFTER_BOOT = Duration.ofSeconds(150);
+
+    /** The processor time that each restarted program gets. */
+    private enum Share {
+        ALL("all cores", Runtime.getRuntime().availableProcessors()),
+        HALF("half a core", 0.5),
+        QUARTER("a quarter core", 0.25);
+
+        final String label;
+        final double cores;
+
+        Share(String label, double cores) {
+            this.label = label;
+            this.cores = cores;
+        }
+
+        String key(String metric) {
+            return metric + "-" + name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    @Override
+    public String key() {
+        return "small-host";
+    }
+
+    @Override
+    public String title() {
+        return "restarts on the only proxy's host, p50; keepalived checks every 2 s, fall 2";
+    }
+
+    @Override
+    public List<Metric> metrics() {
+        Goal none = new Goal.Information();
+        List<Metric> metrics = new ArrayList<>(List.of(
+                new Metric("listen", "processor time until the agents' port listens", "s", none),
+                new Metric("status", "processor time of holdfast status", "s", none)));
+        for (Share share : Share.values()) {
+            metrics.add(new Metric(share.key("met"), share.label + ": start to both peers met", "s", none));
+            metrics.add(new Metric(
+                    share.key("wait"),
+                    share.label + ": clients wait",
+                    "s",
+                    share == Share.HALF ? new Goal.BeyondTheirs(1) : none));
+        }
+        metrics.add(new Metric("boot-messages", "a quarter core, all boot together: messages", "", new Goal.AtMost(0)));
+        metrics.add(
+                new Metric("boot-moves", "a quarter core, all boot together: needless moves", "", new Goal.AtMost(0)));
+        return metrics;
+    }
+
+    @Override
+    public Map<String, Reading> measure(Contender contender, Plan plan) {
+        try (Lab lab = Lab.create("bench")) {
+            Site site = new Site(lab);
+            if (contender == Contender.HOLDFAST) {
+                site.measureHoldfast(plan);
+            } else {
+                site.measureKeepalived(plan);
+            }
+            Map<String, Reading> readings = new HashMap<>();
+            site.samples.forEach((key, values) -> readings.put(key, Reading.of(Percentiles.of(values, 50), values)));
+            metrics().forEach(metric -> readings.putIfAbsent(metric.key(), Reading.none("")));
+            return readings;
+        }
+    }
+
+    private static double seconds(Duration time) {
+        return time.toMillis() / 1000.0;
+    }
+
+    private static final class Site {
+        final Map<String, List<Double>> samples = new HashMap<>();
+        private final Lab lab;
+        private final SwarmCluster swarm;
+        private final Host proxy;
+        private final ShortRequests client;
+
+        Site(Lab lab) {
+            this.lab = lab;
+            swarm = SwarmCluster.start(lab, 3, 0);
+            proxy = swarm.managers().getFirst().host();
+            Swarm.createWebService(
+                    swarm.managers().getFirst(),
+                    "proxy",
+                    List.of(
+                            "--publish=published=80,target=80,mode=host",
+                            "--constraint=node.hostname==" + proxy.name()));
+            client = new ShortRequests(swarm.gateway(), AgentCluster.VIP);
+            lab.closeWithLab(client);
+        }
+
+        private void add(String key, double value) {
+            samples.computeIfAbsent(key, _ -> new ArrayList<>()).add(value);
+        }
+
+        private void limit(Host host, Share share, LabProcess process) {
+            new CpuLimit(lab, host.name(), share.cores).add(process);
+        }
+
+        void measureKeepalived(Plan plan) {
+            List<LabProcess> routers = new ArrayList<>();
+            swarm.managers().forEach(engine -> routers.add(keepalived(engine.host(), routers.size())));
+            for (Share share : Share.values()) {
+                for (int i = 0; i < plan.restarts(); i++) {
+                    ShortRequests.Tally tally = client.during(() -> {
+                        routers.getFirst().signal("TERM");
+                        routers.getFirst().awaitExit(Await.LIMIT);
+                        routers.set(0, keepalived(proxy, 0));
+                        limit(proxy, share, routers.getFirst());
+                    });
+                    add(share.key("wait"), seconds(tally.longestGap()));
+                }
+            }
+        }
+
+        private static LabProcess keepalived(Host host, int rank) {
+            return ServiceAddress.keepalived(host, rank, AgentCluster.VIP).process();
+        }
+
+        void measureHoldfast(Plan plan) {
+            List<String> messages = new CopyOnWriteArrayList<>();
+            AlertReceiver.start(swarm.gateway(), lab, message -> messages.add(message.title()));
+            AgentCluster cluster = new AgentCluster("--alerts", AlertReceiver.URL);
+            List<AgentProcess> agents = swarm.managers().stream()
+                    .map(engine -> cluster.add(engine, ""))
+                    .toList();
+            for (Share share : Share.values()) {
+                for (int i = 0; i < plan.restarts(); i++) {
+                    add(
+                            share.key("wait"),
+                            seconds(client.during(() -> restart(agents.getFirst(), share))
+                                    .longestGap()));
+                    if (share == Share.ALL) {
+                        add("status", processorTimeOfStatus());
+                    }
+                }
+            }
+            messages.clear();
+            bootTogether(agents);
+            // Whichever host takes the address first, it needs to move once at most: to the proxy.
+            long first = agents.stream().skip(1).anyMatch(agent -> takeOvers(agent) > 0) ? 2 : 1;
+            add("boot-moves", (double)
+                    (agents.stream().mapToLong(Site::takeOvers).sum() - first));
+            add("boot-messages", messages.size());
+            messages.forEach(title -> System.err.println("bench: message after the boot: " + title));
+        }
+
+        private void restart(AgentProcess agent, Share share) {
+            agent.terminate();
+            Instant started = Instant.now();
+            agent.relaunch();
+            limit(proxy, share, agent.process());
+            agent.process().awaitLine("Peers: listening", Await.LIMIT);
+            if (share == Share.ALL) {
+                add("listen", Usage.of(agent.process().pid()).cpuSeconds());
+            }
+            // By the log, because asking the agent would use up its processor time.
+            Instant met = Stream.of("m2", "m3")
+                    .map(peer -> agent.process()
+                            .awaitLine("Peers: connected to " + peer, Await.LIMIT)
+                            .at())
+                    .max(Instant::compareTo)
+                    .orElseThrow();
+            add(share.key("met"), seconds(Duration.between(started, met)));
+        }
+
+        private double processorTimeOfStatus() {
+            String times = proxy.exec(
+                    "bash",
+                    "-c",
+                    "TIMEFORMAT='%U %S'; { time \"$0\" status --run-dir \"$1\" >/dev/null; } 2>&1",
+                    AgentProcess.executable().toString(),
+                    AgentProcess.folders(proxy).getFirst().toString());
+            return Stream.of(times.strip().replace(',', '.').split(" ", -1))
+                    .mapToDouble(Double::parseDouble)
+                    .sum();
+        }
+
+        private void bootTogether(List<AgentProcess> agents) {
+            agents.forEach(agent -> agent.process().kill());
+            swarm.managers().forEach(Dockerd::stop);
+            Await.until(
+                    "the address to expire",
+                    Await.LIMIT,
+                    () -> lab.holders(AgentCluster.VIP).isEmpty());
+            for (AgentProcess agent : agents) {
+                agent.relaunch();
+                limit(agent.host(), Share.QUARTER, agent.process());
+            }
+            swarm.managers().parallelStream().forEach(engine -> engine.relaunch(lab));
+            Pair.pass(WATCH_AFTER_BOOT);
+            lab.awaitSoleHolder(proxy, AgentCluster.VIP, Await.LIMIT);
+        }
+
+        private static long takeOvers(AgentProcess agent) {
+            return agent.process().lines().stream()
+                    .filter(line -> line.text().contains("Entering MASTER STATE"))
+                    .count();
+        }
+    }
+}
