@@ -123,13 +123,13 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             String step = "ip addr add " + host.address() + "/24 dev " + host.interfaceName();
             Await.until("the agent to name it", Await.LIMIT, () -> {
                 String status = trial.agent(engine).command("status", "localhost");
-                return status.contains("[swarm-node-unhealthy]") && status.contains(step);
+                return status.contains("[address-changed]") && status.contains(step);
             });
             host.exec(step.split(" "));
             Await.until(
                     "the agent to be content",
                     Await.LIMIT,
-                    () -> !trial.agent(engine).command("status", "localhost").contains(step));
+                    () -> !trial.agent(engine).command("status", "localhost").contains("address-changed"));
         }
     },
     /** A force would lose what was made since the backup. The other manager still has it. */

@@ -40,10 +40,7 @@ class SwarmStatesTest {
         assertThat(agent.forceCalls()).isZero();
         assertThat(agent.status().toString()).contains("DOCKER_DOWN", refusal);
         agent.process().awaitLine("DOCKER_DOWN", LIMIT);
-        // A host that was never in a Swarm needs no Docker, so its absence is not logged as a refusal.
-        if (!refusal.equals("docker-unavailable")) {
-            agent.process().awaitLine(refusal, LIMIT);
-        }
+        agent.process().awaitLine(refusal, LIMIT);
         assertThat(agent.log()).doesNotContain("\tat ");
         // Not at once: on a busy machine it may have slept for longer than its Master_Down, and then listens first.
         agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);

@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Reports what has changed between reconciliation rounds to the log, the journal, the refusal counters and the
@@ -101,7 +102,9 @@ final class DecisionLog {
         // Docker and Swarm are optional, so their absence is normal on a host that was never in a Swarm. Without
         // access to Docker's socket, however, the agent cannot know whether there is a Swarm.
         boolean swarmUnused = !world.persistentState().everInSwarm() && plan.reason() != Reason.SOCKET_NOT_PERMITTED;
-        PlanLog.lineFor(rule, plan).filter(_ -> !swarmUnused).ifPresent(line -> LOG.warn("{}", line));
+        PlanLog.lineFor(rule, plan)
+                .ifPresent(line ->
+                        LOG.atLevel(swarmUnused ? Level.INFO : Level.WARN).log("{}", line));
     }
 
     Map<Reason, Long> refusalCounts() {

@@ -44,7 +44,7 @@ public final class ForceFindings {
                 FindingCode.SWARM_NODE_UNHEALTHY,
                 host,
                 "The Swarm node on " + host + " needs a repair",
-                "The reason: " + diagnosis.text() + ".",
+                "The reason: " + diagnosis.text() + " [" + diagnosis.reason().label() + "].",
                 diagnosis.steps());
     }
 
