@@ -65,6 +65,7 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.AddressTracking;
+import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.engine.VrrpEngine;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -165,6 +166,7 @@ public final class Agent {
             new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::shouldNotPreempt);
 
     private final StatusService statusService;
+    private final ClusterMonitor monitor;
     private final FirewallProbes firewallProbes;
     private final StatusPageFeed statusFeed;
     private final ServerSentEvents eventStreams;
@@ -204,11 +206,12 @@ public final class Agent {
         this.firewallProbes = new FirewallProbes(() -> this.config, swarmPolls::latest, this::overlayPort);
         this.history = new HistoryRecorder(stateDir, () -> this.config.node(), this::otherAgents, scheduler);
         this.alerts = new Alerts(history, scheduler);
-        this.statusService =
-                new StatusService(this::status, () -> this.config, this::otherAgents, this::members, history);
-        this.statusFeed = new StatusPageFeed(statusService, scheduler);
+        this.statusService = new StatusService(this::status, () -> this.config, this::otherAgents, this::members);
+        this.monitor = new ClusterMonitor(statusService, history, alerts);
+        this.statusFeed = new StatusPageFeed(monitor::refresh, history::events, scheduler);
         this.eventStreams = new ServerSentEvents(statusFeed);
-        this.pages = new HttpPages(statusService, statusFeed, timers, () -> this.config, this::isAlive, () -> running);
+        this.pages = new HttpPages(
+                statusService, monitor, statusFeed, timers, () -> this.config, this::isAlive, () -> running);
         this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, timers::recordCheck);
         this.transitions = new VrrpEventDispatcher(
                 history::recordMove, mastership, trackers, this::onTransition, hooks::onRivalGone);
@@ -301,6 +304,8 @@ public final class Agent {
                 runDir,
                 ControlCommands.handlers(
                         statusService,
+                        monitor,
+                        history,
                         () -> config,
                         engine,
                         swarm,
@@ -314,7 +319,7 @@ public final class Agent {
         // Healing starts last because the Docker client takes longest to load.
         applySwarmAndPeers(config);
         history.start();
-        new ClusterMonitor(statusService, history, alerts).start(scheduler, this::hasHighAdvertRate);
+        monitor.start(scheduler, this::hasHighAdvertRate);
         startHostChecks(loaded);
         configWatcher.start(scheduler, Path.of(loaded.positions().file()), this::hasHighAdvertRate);
     }
@@ -666,7 +671,11 @@ public final class Agent {
     }
 
     private PlannedWork plannedWork() {
-        return new PlannedWork(maintenance.isOn(), members().entries(), history.plannedAbsences());
+        return PlannedWork.of(
+                maintenance.isOn(),
+                members(),
+                otherAgents().hosts(),
+                HealClock.system().timestamp());
     }
 
     private AgentStatus.ProcessCounters processCounters() {

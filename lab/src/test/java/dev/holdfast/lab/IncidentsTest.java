@@ -77,6 +77,32 @@ class IncidentsTest {
     }
 
     @Test
+    void sendsNoMessageForRebootDuringWhichTheOtherAgentsRestart(Lab lab) {
+        Dockerd engine = startSwarm(lab).managers().getFirst();
+        AgentProcess agent = agents.getFirst();
+
+        agent.terminate();
+        engine.stop();
+        for (AgentProcess other : agents.subList(1, 3)) {
+            other.terminate();
+            other.restart();
+            other.awaitSwarmState("HAS_LEADER", LIMIT);
+        }
+        // Longer than an agent that has just started waits for a host.
+        assertQuiet(Duration.ofSeconds(150));
+        assertThat(agents.getLast().command("status", "--check")).contains("m1 is away, and expected back");
+        engine.relaunch(lab);
+        engine.awaitReady();
+        agent.restart();
+        agent.awaitSwarmState("HAS_LEADER", LIMIT);
+        assertQuiet(QUIET);
+
+        assertThat(messages).isEmpty();
+        assertThat(agents.getLast().problems()).isEmpty();
+        System.out.println(history());
+    }
+
+    @Test
     void reportsHealInOrder(Lab lab) {
         SwarmCluster cluster = startSwarm(lab);
         List<Dockerd> lost = cluster.managers().subList(0, 2);

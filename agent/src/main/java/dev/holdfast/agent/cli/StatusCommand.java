@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.api.commands.StatusText;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.ClusterStatusText;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.HostStatusText;
 import dev.holdfast.agent.runtime.ControlException;
@@ -11,8 +11,6 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.ZoneId;
-import java.util.List;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
@@ -49,13 +47,14 @@ record StatusCommand(Output output) implements Subcommand {
         if (parsed.hasMatchedOption("--watch")) {
             return watch(parsed);
         }
-        View view = fetchView(parsed);
+        boolean hasError;
         if (parsed.hasMatchedOption("--json")) {
-            output.printJson(view.report());
+            hasError = printJson(parsed);
         } else {
-            output.printText(view.text().get());
+            StatusText status = fetchText(parsed);
+            output.printText(status.text());
+            hasError = status.hasError();
         }
-        boolean hasError = view.problems().stream().anyMatch(Finding::isError);
         return hasError && parsed.hasMatchedOption("--check") ? ExitCode.FAILED : ExitCode.DONE;
     }
 
@@ -71,7 +70,7 @@ record StatusCommand(Output output) implements Subcommand {
         while (keepWatching) {
             String text;
             try {
-                text = fetchView(parsed).text().get();
+                text = fetchText(parsed).text();
             } catch (ControlException e) {
                 // The agent may be restarting.
                 text = "holdfast: " + e.getMessage() + "\n";
@@ -85,39 +84,35 @@ record StatusCommand(Output output) implements Subcommand {
     }
 
     /**
-     * A host's or the cluster's status in the forms that the command needs. All come from one request, so the exit
-     * code always matches the output.
-     *
-     * @param report the value to print for {@code --json}
-     * @param problems the findings that {@code --check} evaluates
-     * @param text renders the report as text
+     * Prints one host, like {@code /api/v1/status}, except with {@code --all}, or when {@code --check} without a host has
+     * to evaluate every host. Returns whether there is an error.
      */
-    private record View(Record report, List<Finding> problems, Supplier<String> text) {}
-
-    /**
-     * Text output covers the whole cluster unless a host is named. JSON covers one host, like
-     * {@code /api/v1/status}, except with {@code --all}, or when {@code --check} without a host has to evaluate
-     * every host.
-     */
-    private static boolean showsAllHosts(ParseResult parsed) {
-        boolean hostGiven = parsed.hasMatchedPositional(0);
-        if (!parsed.hasMatchedOption("--json")) {
-            return !hostGiven;
+    private boolean printJson(ParseResult parsed) throws ControlException {
+        if (parsed.hasMatchedOption("--all")
+                || (!parsed.hasMatchedPositional(0) && parsed.hasMatchedOption("--check"))) {
+            ClusterReport cluster = fetchClusterStatus(parsed);
+            output.printJson(cluster);
+            return cluster.problems().stream().anyMatch(Finding::isError);
         }
-        return parsed.hasMatchedOption("--all") || (!hostGiven && parsed.hasMatchedOption("--check"));
+        HostReport host = fetchHostStatus(parsed);
+        output.printJson(host);
+        return host.problems().stream().anyMatch(Finding::isError);
     }
 
-    private static View fetchView(ParseResult parsed) throws ControlException {
-        Clock clock = Clock.system(ZoneId.systemDefault());
-        if (showsAllHosts(parsed)) {
-            ClusterReport cluster = fetchClusterStatus(parsed);
-            return new View(
-                    cluster,
-                    cluster.problems(),
-                    () -> ClusterStatusText.format(cluster, parsed.hasMatchedOption("--verbose"), clock));
+    private static StatusText fetchText(ParseResult parsed) throws ControlException {
+        if (parsed.hasMatchedPositional(0)) {
+            HostReport host = fetchHostStatus(parsed);
+            return StatusText.of(HostStatusText.format(host, Clock.system(ZoneId.systemDefault())), host.problems());
         }
-        HostReport host = fetchHostStatus(parsed, parsed.matchedPositionalValue(0, THIS_HOST));
-        return new View(host, host.problems(), () -> HostStatusText.format(host, clock));
+        boolean verbose = parsed.hasMatchedOption("--verbose");
+        if (!verbose) {
+            StatusText ready = new ControlClient(CommonOptions.runDir(parsed), CLUSTER_STATUS_TIMEOUT)
+                    .send("status-text", StatusText.class);
+            if (ready.zone().equals(ZoneId.systemDefault().getId())) {
+                return ready;
+            }
+        }
+        return StatusText.of(fetchClusterStatus(parsed), verbose);
     }
 
     private static ClusterReport fetchClusterStatus(ParseResult parsed) throws ControlException {
@@ -125,7 +120,8 @@ record StatusCommand(Output output) implements Subcommand {
                 .send("status-all", ClusterReport.class);
     }
 
-    private static HostReport fetchHostStatus(ParseResult parsed, String host) throws ControlException {
+    private static HostReport fetchHostStatus(ParseResult parsed) throws ControlException {
+        String host = parsed.matchedPositionalValue(0, THIS_HOST);
         Path runDir = CommonOptions.runDir(parsed);
         return host.equals(THIS_HOST)
                 ? new ControlClient(runDir).send("status", HostReport.class)

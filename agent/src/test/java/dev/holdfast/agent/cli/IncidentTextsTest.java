@@ -60,6 +60,20 @@ class IncidentTextsTest {
     }
 
     @Test
+    void agentThatRestartsDuringARebootKnowsOfIt() throws IOException {
+        start();
+        step("cube02 shuts down", cube02::shutDown, 20);
+        for (Host host : List.of(cube01, cube03)) {
+            step("the agent on " + host.name() + " stops", host::stopAgent, 5);
+            step("it starts again", () -> host.startAgent(false), 5);
+        }
+        cluster.run(210);
+        status(cube03);
+        step("cube02 boots", cube02::boot, 60);
+        finish("reboot-and-restarts");
+    }
+
+    @Test
     void hostThatHasJustJoinedIsNotDown() throws IOException {
         start(List.of(cube01, cube03));
         step("cube02 joins", cube02::join, 120);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.holdfast.agent.api.commands.StatusText;
 import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.api.control.RunDir;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
@@ -97,16 +98,31 @@ class StatusAndHealCommandsTest {
     private RunDir runDir;
     private ControlServer server;
 
+    private volatile String agentZone = ZoneId.systemDefault().getId();
+
     @BeforeEach
     void serve() throws IOException {
         runDir = RunDir.acquire(folder.resolve("run"));
         server = ControlServer.open(
                 runDir,
                 Map.of(
-                        "heal-preview", _ -> respond("heal-preview", preview),
-                        "heal-now", _ -> respond("heal-now", outcome),
-                        "status", _ -> respond("status", hostStatus),
-                        "status-all", _ -> respond("status-all", CLUSTER_STATUS)));
+                        "heal-preview",
+                        _ -> respond("heal-preview", preview),
+                        "heal-now",
+                        _ -> respond("heal-now", outcome),
+                        "status",
+                        _ -> respond("status", hostStatus),
+                        "status-text",
+                        _ -> respond("status-text", CLUSTER_STATUS),
+                        "status-all",
+                        _ -> respond("status-all", CLUSTER_STATUS)));
+    }
+
+    @Test
+    void statusFormatsTheReportItselfIfTheAgentHasAnotherTimeZone() {
+        agentZone = "Pacific/Chatham";
+        assertThat(run(Terminal.NON_INTERACTIVE, "status")).isEqualTo(ExitCode.DONE);
+        assertThat(receivedCommands).containsExactly("status-text", "status-all");
     }
 
     @AfterEach
@@ -122,6 +138,10 @@ class StatusAndHealCommandsTest {
             JsonNode tree = json.readTree(text);
             return switch (command) {
                 case "status" -> Reports.withHostDefaults(tree);
+                case "status-text" -> {
+                    StatusText ready = StatusText.of(Reports.cluster(tree, Instant.now()), /* verbose= */ false);
+                    yield new StatusText(ready.lines(), ready.hasError(), agentZone);
+                }
                 case "status-all" -> Reports.cluster(tree, Instant.now());
                 default -> Reports.withSwarmDefaults(tree);
             };
@@ -247,9 +267,7 @@ class StatusAndHealCommandsTest {
         List<ClusterReport.Agent> agents =
                 Reports.cluster(cluster, Instant.EPOCH).agents();
         assertThat(ClusterStatusText.format(
-                        new ClusterReport(agents, List.of(), List.of(), true, Instant.EPOCH),
-                        /* verbose= */ false,
-                        CLOCK))
+                        new ClusterReport(agents, List.of(), List.of(), Instant.EPOCH), /* verbose= */ false, CLOCK))
                 .isEqualTo("""
                 ADDRESS    HOST  SINCE                           NEXT
                 10.0.0.9   a     9 min ago (12:50:00)            b
@@ -293,14 +311,14 @@ class StatusAndHealCommandsTest {
                     .contains("a and b", "10.0.0.3   not responding (connection refused)")
                     .doesNotContain(ESCAPE);
         }
-        assertThat(receivedCommands).containsOnly("status-all");
+        assertThat(receivedCommands).containsOnly("status-text");
     }
 
     @Test
     void statusColoursStatesAtTerminal() {
         assertThat(run(withColours(), "status")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains(GREEN + "MASTER" + RESET, RED + "not responding" + RESET);
-        assertThat(receivedCommands).containsOnly("status-all");
+        assertThat(receivedCommands).containsOnly("status-text");
     }
 
     @Test
@@ -335,7 +353,7 @@ class StatusAndHealCommandsTest {
         assertThat(run(Terminal.NON_INTERACTIVE, "status", "--watch")).isEqualTo(ExitCode.FAILED);
         assertThat(receivedCommands).isEmpty();
         assertThat(run(withoutInput(/* refreshes= */ 3), "--watch")).isEqualTo(ExitCode.DONE);
-        assertThat(receivedCommands).containsExactly("status-all", "status-all", "status-all");
+        assertThat(receivedCommands).containsExactly("status-text", "status-text", "status-text");
         assertThat(out.toString()).startsWith(CLEAR_SCREEN);
     }
 

@@ -12,7 +12,9 @@ import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.views.ClusterMonitor;
 import dev.holdfast.agent.monitoring.views.StatusService;
 import dev.holdfast.agent.monitoring.whatif.WhatIf;
 import dev.holdfast.agent.runtime.ControlException;
@@ -69,6 +71,8 @@ public final class ControlCommands {
     /** Returns the handlers of all commands, by command name. */
     public static Map<String, ControlServer.Handler> handlers(
             StatusService statusService,
+            ClusterMonitor monitor,
+            HistoryRecorder history,
             Supplier<HoldfastConfig> config,
             VrrpEngineApi engine,
             SwarmSupervisor swarm,
@@ -88,15 +92,20 @@ public final class ControlCommands {
         commands.putAll(new DroppedHandler(swarm).handlers());
         commands.putAll(new PinHandler(swarm).handlers());
         commands.put("status", _ -> requireStatus(statusService.localReport()));
-        commands.put("history", _ -> history(statusService));
-        commands.put("status-all", _ -> requireStatus(statusService.clusterReport()));
+        commands.put(
+                "history",
+                _ -> new HistoryResponse(
+                        history.events(),
+                        monitor.refresh().map(ClusterReport::problems).orElse(List.of())));
+        commands.put("status-text", _ -> StatusText.of(requireStatus(monitor.refresh()), /* verbose= */ false));
+        commands.put("status-all", _ -> requireStatus(monitor.refresh()));
         // For "holdfast doctor": exchanges test packets with the other hosts, to detect firewalls.
-        commands.put("probe", _ -> probes.measure(requireStatus(statusService.clusterReport()), peers.peers()));
+        commands.put("probe", _ -> probes.measure(requireStatus(monitor.refresh()), peers.peers()));
         commands.put(
                 "whatif",
                 Handler.of(
                         WhatIfRequest.class,
-                        request -> whatIf(request.lose(), statusService, config.get(), swarm, peers.peers())));
+                        request -> whatIf(request.lose(), monitor, config.get(), swarm, peers.peers())));
         HandoverHandler handover = new HandoverHandler(engine::handOver, peers::announceHandOver);
         commands.put("handover", Handler.of(HandoverHandler.Request.class, handover::handle));
         commands.put("set", Handler.of(ClusterSettings.Request.class, request -> {
@@ -140,13 +149,6 @@ public final class ControlCommands {
         return commands;
     }
 
-    private static HistoryResponse history(StatusService statusService) throws InterruptedException {
-        List<Event> events = statusService.history();
-        List<Finding> openProblems =
-                statusService.clusterReport().map(ClusterReport::problems).orElse(List.of());
-        return new HistoryResponse(events, openProblems);
-    }
-
     private static <T> T requireStatus(Optional<T> status) throws ControlException {
         return status.orElseThrow(() -> new ControlException("the agent's event loop does not answer"));
     }
@@ -156,14 +158,14 @@ public final class ControlCommands {
      * to the agents' healers: directly on this host, and over the peer channel to the others.
      */
     private static WhatIf whatIf(
-            String lost, StatusService statusService, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)
+            String lost, ClusterMonitor monitor, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)
             throws ControlException, InterruptedException {
         if (!config.peers().isEnabled()) {
             throw new ControlException(
                     "a forecast needs the other agents, and this one has no token; see: holdfast status");
         }
         Optional<Placements> placements = swarm.healer().flatMap(ControlCommands::fetchPlacements);
-        ClusterReport cluster = requireStatus(statusService.clusterReport());
+        ClusterReport cluster = requireStatus(monitor.refresh());
         // A cluster report lists this host first.
         String localAgent = cluster.agents().getFirst().name();
         try {

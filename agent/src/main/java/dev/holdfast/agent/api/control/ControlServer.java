@@ -38,7 +38,7 @@ public final class ControlServer implements AutoCloseable {
     public static final int MAX_REQUEST_BYTES = 4096;
 
     /** The commands whose results are also public over HTTP. */
-    static final Set<String> PUBLIC_COMMANDS = Set.of("status", "status-all", "history");
+    static final Set<String> PUBLIC_COMMANDS = Set.of("status", "status-text", "status-all", "history");
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlServer.class);
 

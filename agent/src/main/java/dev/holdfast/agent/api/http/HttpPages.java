@@ -1,12 +1,16 @@
 package dev.holdfast.agent.api.http;
 
 import dev.holdfast.agent.api.http.HttpApi.Pages;
+import dev.holdfast.agent.api.http.ServerSentEvents.Feed;
 import dev.holdfast.agent.monitoring.metrics.AgentMetrics;
 import dev.holdfast.agent.monitoring.metrics.AgentTimers;
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.views.ClusterMonitor;
 import dev.holdfast.agent.monitoring.views.ClusterStatusCollector;
 import dev.holdfast.agent.monitoring.views.StatusService;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.config.HoldfastConfig;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +24,7 @@ public final class HttpPages implements Pages {
     private static final String EVENT_LOOP_UNRESPONSIVE = "the event loop does not answer";
 
     private final StatusService statusService;
+    private final ClusterMonitor monitor;
     private final StatusPageFeed statusFeed;
     private final AgentTimers timers;
     private final BooleanSupplier alive;
@@ -35,6 +40,7 @@ public final class HttpPages implements Pages {
      */
     public HttpPages(
             StatusService statusService,
+            ClusterMonitor monitor,
             StatusPageFeed statusFeed,
             AgentTimers timers,
             Supplier<HoldfastConfig> config,
@@ -42,6 +48,7 @@ public final class HttpPages implements Pages {
             BooleanSupplier ready) {
         this.alive = alive;
         this.statusService = statusService;
+        this.monitor = monitor;
         this.statusFeed = statusFeed;
         this.timers = timers;
         this.ready = ready;
@@ -54,7 +61,7 @@ public final class HttpPages implements Pages {
             meters = new AgentMetrics(
                     timers,
                     statusService::snapshot,
-                    statusService::crossHostFindings,
+                    () -> monitor.latest().map(ClusterReport::ownFindings).orElse(List.of()),
                     () -> config.get().http().keepalivedMetrics());
         }
         return meters;
@@ -88,7 +95,7 @@ public final class HttpPages implements Pages {
     public Page cluster() {
         try {
             return statusFeed
-                    .awaitComplete(ClusterStatusCollector.TIMEOUT.multipliedBy(2))
+                    .next(Feed.BEFORE_FIRST_VERSION, ClusterStatusCollector.TIMEOUT.multipliedBy(2))
                     .map(version -> json(version.json()))
                     .orElseGet(() -> unavailable("not known yet"));
         } catch (InterruptedException e) {

@@ -205,6 +205,7 @@ public final class Membership {
         }
         store(list().withDetails(view.localName(), localDetails)
                 .withMaintenance(view.localName(), maintenance)
+                .withAbsence(view.localName(), Optional.empty())
                 .advanceSigningTo(signing)
                 .finishSigning());
     }
@@ -236,10 +237,19 @@ public final class Membership {
 
     /** Adds a host that runs {@code holdfast join}. */
     synchronized PeerReply join(PeerRequest.Join host) {
-        store(list().join(host.name(), host.details()));
+        store(list().join(host.name(), host.details()).withAbsence(host.name(), absentFromNow(/* justJoined= */ true)));
         return list().hasMember(host.name())
                 ? new PeerReply.Done("")
                 : new PeerReply.Refused(PeerRefusal.TOO_MANY.label(), "the list of members is full");
+    }
+
+    /** Records an agent's goodbye, so that agents which start during its absence know of it too. */
+    synchronized void recordGoodbye(String agent) {
+        store(list().withAbsence(agent, absentFromNow(/* justJoined= */ false)));
+    }
+
+    private static Optional<Member.Absence> absentFromNow(boolean justJoined) {
+        return Optional.of(new Member.Absence(justJoined, System.currentTimeMillis()));
     }
 
     /** Returns this agent's name, followed by the names of the connected agents. */

@@ -87,6 +87,7 @@ final class PeerInbox {
             }
             case PeerRequest.Leaving _ -> {
                 reports.recordShutdown(from);
+                membership.recordGoodbye(from);
                 yield ACKNOWLEDGED;
             }
             case PeerRequest.HandedOver _ -> {

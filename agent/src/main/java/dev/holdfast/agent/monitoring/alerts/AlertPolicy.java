@@ -121,8 +121,9 @@ final class AlertPolicy {
                 .filter(problem ->
                         problem.present() && !told.contains(id(problem)) && !mayStemFromIsolation(problem, now))
                 .toList();
-        boolean urgent = fresh.stream().anyMatch(problem -> problem.finding().isError() && !problem.isEffect())
-                || history.notices().stream().anyMatch(notice -> notice.kind() != Event.Kind.FORCED);
+        boolean hasUrgentNotice = history.notices().stream().anyMatch(notice -> notice.kind() != Event.Kind.FORCED);
+        boolean urgent = hasUrgentNotice
+                || fresh.stream().anyMatch(problem -> problem.finding().isError() && !problem.isEffect());
         boolean hasNews = !fresh.isEmpty() || !history.notices().isEmpty();
         urgentSince = urgent ? Optional.of(urgentSince.orElse(now)) : Optional.empty();
         newsSince = hasNews ? Optional.of(newsSince.orElse(now)) : Optional.empty();
@@ -138,8 +139,8 @@ final class AlertPolicy {
         MessageComposer composer = new MessageComposer(problems.report(), history, firing, now.wall());
         boolean mayFollowUp = history.clockMillis() - history.lastSentMillis() >= GROUP_INTERVAL.toMillis();
         boolean mayEnd = hasEnded && started.hasReachedAge(START_GRACE, now);
-        // A new warning waits for an all-clear that is near, which lists it.
-        boolean allClearIsNext = hasEnded && !hasErrors && history.notices().isEmpty();
+        // A new warning or a repair waits for an all-clear that is near, which tells it.
+        boolean allClearIsNext = hasEnded && !hasErrors && !hasUrgentNotice;
         if (mayEnd && mayFollowUp && allClearIsNext && problems.isAllClear()) {
             return draft(Optional.of(composer.allClear()), firingIds.stream(), history, /* hasErrors= */ false);
         }

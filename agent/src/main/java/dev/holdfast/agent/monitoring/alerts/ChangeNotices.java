@@ -3,7 +3,6 @@ package dev.holdfast.agent.monitoring.alerts;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.monitoring.history.Description;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
-import dev.holdfast.agent.monitoring.history.PlannedAbsences;
 import dev.holdfast.config.AlertsConfig;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.EffectiveSettings;
@@ -55,7 +54,7 @@ public final class ChangeNotices {
         for (Member member : joined) {
             String address = member.details().addresses().stream().findFirst().orElse("an unknown address");
             notices.put(
-                    PlannedAbsences.JOIN_KEY_PREFIX + member.name() + "/" + member.generation(),
+                    "joined/" + member.name() + "/" + member.generation(),
                     Description.of(member.name(), member.name() + " has joined the cluster")
                             .and("It is at " + address + ".")
                             .and(SECURITY_ADVICE));

@@ -44,7 +44,11 @@ record MessageComposer(ClusterReport report, AlertHistory history, List<Problem>
                 AlertMessage.Kind.RESOLVED,
                 Event.Level.OK,
                 warnings.isEmpty() ? "All is well again" : "All is well again, apart from warnings",
-                List.of(oneLine(endings.map(Event::text)), describeAddresses(), left));
+                List.of(
+                        oneLine(Stream.concat(
+                                history.notices().stream().map(this::describeNotice), endings.map(Event::text))),
+                        describeAddresses(),
+                        left));
     }
 
     /** Returns the message about the problems that have not been told yet, and about the notices. */
@@ -52,7 +56,7 @@ record MessageComposer(ClusterReport report, AlertHistory history, List<Problem>
         Optional<Event> force = history.notices().stream()
                 .filter(event -> event.kind() == Event.Kind.FORCED)
                 .findFirst();
-        List<String> lines = new ArrayList<>(toLines(history.notices().stream().map(Event::text)));
+        List<String> lines = new ArrayList<>(toLines(history.notices().stream().map(this::describeNotice)));
         if (fresh.isEmpty()) {
             return notice(force, lines);
         }
@@ -107,6 +111,13 @@ record MessageComposer(ClusterReport report, AlertHistory history, List<Problem>
                     lines.addAll(describeNextSteps(error.cause()));
                 });
         return newMessage(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines);
+    }
+
+    /** The history tells a force as it happens, and with its reason. Afterwards, only what it cost is of interest. */
+    private String describeNotice(Event notice) {
+        return notice.kind() == Event.Kind.FORCED && isRepaired()
+                ? notice.host() + " had to force a new cluster, which restarted its tasks."
+                : notice.text();
     }
 
     private boolean isRepaired() {

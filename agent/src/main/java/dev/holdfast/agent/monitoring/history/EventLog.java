@@ -117,7 +117,7 @@ final class EventLog {
         return AlertHistory.of(timeline, receiver, logicalTime());
     }
 
-    synchronized long logicalTime() {
+    private long logicalTime() {
         return advanceClock(timeSource.get().wall().toEpochMilli());
     }
 

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
@@ -160,16 +159,6 @@ public final class HistoryRecorder implements AutoCloseable {
     /** Returns what was last sent to an alert receiver, and what has happened since. */
     public AlertHistory alertHistory(String receiver) {
         return log.alertHistory(receiver);
-    }
-
-    /** Returns the hosts whose silence is expected for a few minutes. */
-    public Set<String> plannedAbsences() {
-        return PlannedAbsences.find(log, peers.get().hosts(), HealClock.system().timestamp());
-    }
-
-    /** Returns whether the agent of that host is known to have run. */
-    public boolean hasAgentRun(String host) {
-        return log.timeline().hasAgentRun(host);
     }
 
     /** Handles another agent's request to synchronize the logs. The job's next run saves and forwards new entries. */

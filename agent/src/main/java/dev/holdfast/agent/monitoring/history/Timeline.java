@@ -120,11 +120,6 @@ final class Timeline {
                 .toList();
     }
 
-    /** Returns whether the agent of that host is known to have run. */
-    boolean hasAgentRun(String host) {
-        return entries.stream().anyMatch(entry -> entry.host().equals(host));
-    }
-
     /** Returns the keys of the open problems that the running agent of a host has reported. */
     private Set<String> openProblemsOn(String host) {
         return openProblems.entrySet().stream()

@@ -31,7 +31,7 @@ public final class AgentMetrics {
     private static final Set<String> MISNAMED_METERS = Set.of("process.cpu.time", "system.cpu.count");
 
     private final Supplier<Optional<AgentStatus>> source;
-    private final Supplier<Optional<List<Finding>>> betweenHosts;
+    private final Supplier<List<Finding>> findings;
     private final List<Consumer<Scrape>> updates = new ArrayList<>();
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
@@ -40,15 +40,15 @@ public final class AgentMetrics {
      *
      * @param source the agent's status, or empty if the agent does not respond, which omits the meters that depend
      *     on it
-     * @param betweenHosts the problems found by comparing the hosts; empty before the first comparison
+     * @param findings the problem tracker's latest findings of this host and between the hosts
      * @param keepalivedNames whether to export the metric names of keepalived-exporter as well
      */
     public AgentMetrics(
             AgentTimers timers,
             Supplier<Optional<AgentStatus>> source,
-            Supplier<Optional<List<Finding>>> betweenHosts,
+            Supplier<List<Finding>> findings,
             BooleanSupplier keepalivedNames) {
-        this.betweenHosts = betweenHosts;
+        this.findings = findings;
         this.source = source;
         registry.config().meterFilter(MeterFilter.deny(id -> MISNAMED_METERS.contains(id.getName())));
         new JvmMemoryMetrics().bindTo(registry);
@@ -89,7 +89,7 @@ public final class AgentMetrics {
     }
 
     private synchronized String updateAndScrape() {
-        Scrape scrape = new Scrape(betweenHosts.get(), source.get());
+        Scrape scrape = new Scrape(findings.get(), source.get());
         updates.forEach(update -> update.accept(scrape));
         return registry.scrape();
     }

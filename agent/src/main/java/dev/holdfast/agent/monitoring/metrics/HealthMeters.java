@@ -1,14 +1,11 @@
 package dev.holdfast.agent.monitoring.metrics;
 
-import dev.holdfast.agent.monitoring.status.AgentStatus;
-import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -23,16 +20,16 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
                 registry,
                 "holdfast.problem",
                 "Problems of this host and between the hosts, by kind",
-                scrape -> scrape.status().stream().flatMap(status -> problemRows(status, scrape.crossHostFindings())));
+                scrape -> scrape.status().stream().flatMap(_ -> problemRows(scrape.findings())));
     }
 
-    private static Stream<Row> problemRows(AgentStatus status, Optional<List<Finding>> clusterFindings) {
+    private static Stream<Row> problemRows(List<Finding> findings) {
         Map<FindingCode, Long> counts = new EnumMap<>(FindingCode.class);
         // Export zeros too, except for the codes that only the doctor command can find.
         Stream.of(FindingCode.values())
                 .filter(code -> code.scope() != FindingCode.Scope.DOCTOR)
                 .forEach(code -> counts.put(code, 0L));
-        Stream.concat(HostFindings.of(status).stream(), clusterFindings.orElse(List.of()).stream())
+        findings.stream()
                 // An expected problem must not fire the alert rule of its code.
                 .filter(finding -> finding.severity() == finding.code().severity())
                 .forEach(finding -> counts.merge(finding.code(), 1L, Long::sum));

@@ -3,7 +3,6 @@ package dev.holdfast.agent.monitoring.problems;
 import dev.holdfast.agent.monitoring.problems.Problem.Stage;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.Presence;
-import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -21,7 +20,7 @@ import java.util.stream.Stream;
  * Decides when a problem starts and ends. It takes each {@link ClusterReport} and the time, and moves every
  * {@link Problem} through its {@link Stage}s. It does no I/O and is not thread-safe.
  *
- * <p>Reports are five seconds apart, so the short delays end one second before a report.
+ * <p>Reports are at most five seconds apart while a problem is open, so the short delays end one second before a report.
  */
 public final class ProblemTracker {
 
@@ -83,11 +82,7 @@ public final class ProblemTracker {
                 .filter(problem -> !problem.isGoneFor(problem.relapse() ? LONG_PROBATION : PROBATION, now))
                 .sorted(Comparator.comparing(problem -> problem.finding().severity()))
                 .toList();
-        return new Problems(
-                report,
-                current,
-                transitions,
-                !presence.lacksReports() && !presence.hasBrokenLink() && areServicesKnown(report));
+        return new Problems(report, current, transitions);
     }
 
     private void trackDisturbances(ClusterReport report, Timestamp now) {
@@ -201,24 +196,11 @@ public final class ProblemTracker {
                     case HOST_UNREACHABLE, HOST_SLOW, NO_MASTER -> true;
                     case DOCKER_DOWN ->
                         reporterAnswers && (presence.hasLeader() || !report.has(FindingCode.REPAIR_RUNNING));
-                    case SWARM_NO_LEADER, REPAIR_REFUSED -> !isLeaderless(report);
+                    case SWARM_NO_LEADER, REPAIR_REFUSED -> !report.isLeaderless();
                     case TWO_MASTERS, TWO_LEADERS -> !presence.lacksReports();
                     default ->
-                        areServicesKnown(report) && (finding.isError() ? reporterAnswers : !presence.lacksReports());
+                        report.areServicesKnown() && (finding.isError() ? reporterAnswers : !presence.lacksReports());
                 };
-    }
-
-    private static boolean areServicesKnown(ClusterReport report) {
-        return !isLeaderless(report)
-                && !report.has(FindingCode.SERVICES_UNKNOWN)
-                && !report.has(FindingCode.REPAIR_RUNNING);
-    }
-
-    /** Returns whether there is a Swarm, and no host can list its nodes and services now. */
-    private static boolean isLeaderless(ClusterReport report) {
-        boolean hasManager = report.presence().views().anyMatch(SwarmReport::isManager);
-        return !report.presence().hasLeader()
-                && (hasManager || report.has(FindingCode.SWARM_NO_LEADER) || report.has(FindingCode.DOCKER_DOWN));
     }
 
     private static Transition describe(Problem problem, Presence presence, Timestamp now) {

@@ -10,9 +10,8 @@ import java.util.List;
  *
  * @param all the problems that are open or have only just ended, errors and causes first
  * @param transitions what has started or ended with this report
- * @param measured whether all hosts and services were checked, so that no problem can be hidden
  */
-public record Problems(ClusterReport report, List<Problem> all, List<Transition> transitions, boolean measured) {
+public record Problems(ClusterReport report, List<Problem> all, List<Transition> transitions) {
 
     /** Returns the problems that fire, apart from those that are about to be resolved. */
     public List<Problem> firing() {
@@ -40,7 +39,7 @@ public record Problems(ClusterReport report, List<Problem> all, List<Transition>
 
     /** Returns whether it is known that no error is left. */
     public boolean isAllClear() {
-        return measured && isStable() && !hasErrors();
+        return report.measured() && isStable() && !hasErrors();
     }
 
     /** Returns the state as if there were no problem with that code. */
@@ -48,7 +47,6 @@ public record Problems(ClusterReport report, List<Problem> all, List<Transition>
         return new Problems(
                 report,
                 all.stream().filter(problem -> problem.finding().code() != code).toList(),
-                transitions,
-                measured);
+                transitions);
     }
 }

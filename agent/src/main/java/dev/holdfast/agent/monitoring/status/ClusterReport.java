@@ -24,11 +24,9 @@ import java.util.stream.Stream;
  *
  * @param agents one entry for each known host, this host first
  * @param problems the problems of all hosts and between them, with effects nested under their causes
- * @param complete false if the other hosts have not been polled yet
  * @param at when the report was created
  */
-public record ClusterReport(
-        List<Agent> agents, List<Finding> problems, List<AddressHolder> addresses, boolean complete, Instant at) {
+public record ClusterReport(List<Agent> agents, List<Finding> problems, List<AddressHolder> addresses, Instant at) {
 
     /**
      * The result of polling one agent: either a {@code status} or an {@code error}.
@@ -197,8 +195,7 @@ public record ClusterReport(
     public static ClusterReport of(List<Agent> agents, Instant now) {
         List<AddressHolder> holders =
                 AddressGroup.of(agents).stream().map(AddressHolder::of).toList();
-        return new ClusterReport(
-                agents, ClusterFindings.of(new Presence(agents, now)), holders, /* complete= */ true, now);
+        return new ClusterReport(agents, ClusterFindings.of(new Presence(agents, now)), holders, now);
     }
 
     public Presence presence() {
@@ -273,8 +270,31 @@ public record ClusterReport(
         return problems.stream().flatMap(Finding::flatten);
     }
 
-    /** Returns the findings that result from comparing the hosts, rather than from a single host's report. */
-    public List<Finding> crossHostFindings() {
-        return findings().filter(finding -> finding.host().isEmpty()).toList();
+    /** Returns the findings of this host and those between the hosts, without what other hosts have reported. */
+    public List<Finding> ownFindings() {
+        return findings().filter(finding -> !finding.remote()).toList();
+    }
+
+    /** Returns the names of the hosts that do not answer, and are not away on purpose. */
+    @JsonProperty
+    public List<String> lost() {
+        return presence().lost().stream().map(Agent::name).toList();
+    }
+
+    /** Returns whether all hosts and services were checked, so that no problem can be hidden. */
+    @JsonProperty
+    public boolean measured() {
+        return !presence().lacksReports() && !presence().hasBrokenLink() && areServicesKnown();
+    }
+
+    public boolean areServicesKnown() {
+        return !isLeaderless() && !has(FindingCode.SERVICES_UNKNOWN) && !has(FindingCode.REPAIR_RUNNING);
+    }
+
+    /** Returns whether there is a Swarm, and no host can list its nodes and services now. */
+    public boolean isLeaderless() {
+        boolean hasManager = presence().views().anyMatch(SwarmReport::isManager);
+        return !presence().hasLeader()
+                && (hasManager || has(FindingCode.SWARM_NO_LEADER) || has(FindingCode.DOCKER_DOWN));
     }
 }

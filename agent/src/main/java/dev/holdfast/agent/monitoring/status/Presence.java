@@ -27,6 +27,11 @@ public record Presence(List<Agent> agents, Instant now) {
 
     /** Returns the entry of a peer that has delivered no report, explained by planned work or by its heartbeats. */
     public static Agent withoutReport(PeersStatus.Peer peer, String error, PlannedWork planned, Instant now) {
+        if (peer.heardSecondsAgo().isEmpty()
+                && peer.name().filter(planned::hasNeverStarted).isPresent()) {
+            return Agent.unreachable(peer.host(), peer.name(), "it has joined, but has not been heard yet")
+                    .withUnreachableReason(UnreachableReason.NOT_STARTED);
+        }
         Agent agent = Agent.unreachable(peer.host(), peer.name(), error);
         Agent dated = peer.heardSecondsAgo()
                 .map(age -> agent.withLastAnswer(now.minusSeconds(age).truncatedTo(ChronoUnit.SECONDS)))

@@ -85,9 +85,7 @@ final class QuorumFindings {
                 .flatMap(SwarmReport::services)
                 .map(ServicesReport::degraded)
                 .orElse(List.of());
-        boolean waitsForHosts =
-                planOf(healer).hasReason(Reason.SERVICES_RUN) || planOf(healer).hasReason(Reason.EXPECTED_BACK);
-        return names.isEmpty() || !waitsForHosts
+        return names.isEmpty() || !waitsForHosts(planOf(healer))
                 ? ""
                 : " " + Excerpt.join(", ", names) + (names.size() == 1 ? " has" : " have")
                         + " lost replicas, and a proxy may still send requests to them.";
@@ -107,10 +105,18 @@ final class QuorumFindings {
                 .map(until -> TextFormat.roughDuration(now.until(until).toSeconds() - healer.clockSkewSeconds() + 1))
                 .map(time -> swarm.isUndecided()
                         ? " Holdfast decides in " + time + " whether to repair it."
-                        : " Holdfast waits up to " + time + " more before it repairs that"
-                                + plan.reason()
-                                        .map(reason -> ": " + reason.text())
-                                        .orElse("") + ".")
+                        : " Holdfast waits up to " + time + " more" + describeWait(plan))
                 .orElse("");
+    }
+
+    private static String describeWait(PlanReport plan) {
+        return waitsForHosts(plan)
+                ? " for the other managers, and then repairs the Swarm."
+                : " before it repairs the Swarm"
+                        + plan.reason().map(reason -> ": " + reason.text()).orElse("") + ".";
+    }
+
+    private static boolean waitsForHosts(PlanReport plan) {
+        return plan.hasReason(Reason.SERVICES_RUN) || plan.hasReason(Reason.EXPECTED_BACK);
     }
 }

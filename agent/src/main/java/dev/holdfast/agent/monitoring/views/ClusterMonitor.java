@@ -13,6 +13,7 @@ import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.host.HealClock;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -20,8 +21,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Polls the status of this host and of the cluster every few seconds, feeds the
- * {@link ProblemTracker}, and passes its result to the log, the history and the alerts.
+ * Feeds the {@link ProblemTracker} with the reports of all hosts, every few seconds and whenever somebody asks. The
+ * status, the page and the metrics read its state here; the log, the history and the alerts are given it. Thread-safe.
  */
 public final class ClusterMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMonitor.class);
@@ -39,8 +40,10 @@ public final class ClusterMonitor {
     private final Alerts alerts;
     private final ProblemTracker tracker = new ProblemTracker();
 
-    /** Whether no problem is about to start or to end. */
-    private boolean stable;
+    private volatile Optional<Problems> latest = Optional.empty();
+
+    /** The {@link System#nanoTime} at which the poll for {@link #latest} began. */
+    private volatile long polledNanos;
 
     public ClusterMonitor(StatusService statusService, HistoryRecorder history, Alerts alerts) {
         this.statusService = statusService;
@@ -65,17 +68,36 @@ public final class ClusterMonitor {
                         .filter(peer -> peer.name().isPresent())
                         .allMatch(PeersStatus.Peer::isReporting)
                 && HostFindings.of(status).stream().noneMatch(Finding::isError);
-        Duration maxAge = healthy && stable && alerts.isIdle() ? MAX_AGE_WHILE_HEALTHY : StatusService.MAX_FRESH_AGE;
-        statusService.clusterReport(maxAge).ifPresent(this::track);
+        boolean idle = healthy && latest.filter(Problems::isStable).isPresent() && alerts.isIdle();
+        if (!idle || System.nanoTime() - polledNanos > MAX_AGE_WHILE_HEALTHY.toNanos()) {
+            Optional<ClusterReport> _ = refresh();
+        }
+        latest.ifPresent(alerts::update);
     }
 
-    private void track(ClusterReport report) {
+    /** Polls all hosts, which may take seconds. Returns empty if this host's event loop does not respond. */
+    public Optional<ClusterReport> refresh() {
+        long began = System.nanoTime();
+        return statusService.collect().map(report -> track(report, began).report());
+    }
+
+    /** Returns the result of the last poll without waiting; empty before the first one. */
+    public Optional<ClusterReport> latest() {
+        return latest.map(Problems::report);
+    }
+
+    private synchronized Problems track(ClusterReport report, long began) {
+        if (latest.isPresent() && began - polledNanos < 0) {
+            // A poll that began later has overtaken this one.
+            return latest.get();
+        }
         Problems problems = tracker.update(report, HealClock.system().timestamp());
-        stable = problems.isStable();
+        latest = Optional.of(problems);
+        polledNanos = began;
         for (Transition transition : problems.transitions()) {
             LOG.atLevel(transition.isStart() ? Level.WARN : Level.INFO).log("{}", transition.logLine());
         }
         history.recordTransitions(problems);
-        alerts.update(problems);
+        return problems;
     }
 }

@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.BiFunction;
-import java.util.function.Predicate;
 import java.util.stream.Gatherers;
 
 /**
@@ -32,16 +31,13 @@ public final class ClusterStatusCollector {
     private static final int MAX_HOSTS_FOR_FULL_STATUS = 12;
 
     private final BiFunction<String, PeerRequest, PeerReply> channel;
-    private final Predicate<String> hasRun;
 
     /**
      * Creates a collector.
      *
      * @param channel sends a request to the agent with the given name, and returns the reply
-     * @param hasRun tests whether the agent with the given name has ever run, according to the history
      */
-    public ClusterStatusCollector(BiFunction<String, PeerRequest, PeerReply> channel, Predicate<String> hasRun) {
-        this.hasRun = hasRun;
+    public ClusterStatusCollector(BiFunction<String, PeerRequest, PeerReply> channel) {
         this.channel = channel;
     }
 
@@ -61,13 +57,14 @@ public final class ClusterStatusCollector {
 
     private Agent requestStatus(PeersStatus.Peer peer, PeerRequest request, PlannedWork planned) {
         if (!peer.connected() || peer.name().isEmpty()) {
-            return unreachable(peer, peer.connectionError().orElse("not connected yet"), planned);
+            return Presence.withoutReport(
+                    peer, peer.connectionError().orElse("not connected yet"), planned, Instant.now());
         }
         String name = peer.name().get();
         PeerReply reply = channel.apply(name, request);
         if (!(reply instanceof PeerReply.Status(PeerReply.Document document, long peerEpochSecond))) {
-            return unreachable(
-                    peer, reply instanceof PeerReply.NoAnswer(String error) ? error : reply.describeFailure(), planned);
+            String why = reply instanceof PeerReply.NoAnswer(String error) ? error : reply.describeFailure();
+            return Presence.withoutReport(peer, why, planned, Instant.now());
         }
         long skewSeconds =
                 Math.clamp(peerEpochSecond - Instant.now().getEpochSecond(), -Integer.MAX_VALUE, Integer.MAX_VALUE);
@@ -77,20 +74,5 @@ public final class ClusterStatusCollector {
             return Agent.unreachable(peer.host(), peer.name(), "its status can't be read")
                     .withUnreachableReason(UnreachableReason.NOT_UNDERSTOOD);
         }
-    }
-
-    private Agent unreachable(PeersStatus.Peer peer, String error, PlannedWork planned) {
-        if (hasJoinedButNeverRun(peer)) {
-            return Agent.unreachable(peer.host(), peer.name(), "it has joined, but has not been heard yet")
-                    .withUnreachableReason(UnreachableReason.NOT_STARTED);
-        }
-        return Presence.withoutReport(peer, error, planned, Instant.now());
-    }
-
-    private boolean hasJoinedButNeverRun(PeersStatus.Peer peer) {
-        return peer.heardSecondsAgo().isEmpty()
-                && peer.address().isPresent()
-                && peer.name().isPresent()
-                && !hasRun.test(peer.name().get());
     }
 }

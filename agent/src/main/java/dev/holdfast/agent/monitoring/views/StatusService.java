@@ -1,8 +1,6 @@
 package dev.holdfast.agent.monitoring.views;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
-import dev.holdfast.agent.monitoring.history.Event;
-import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
@@ -12,7 +10,6 @@ import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -22,7 +19,6 @@ import java.net.InetAddress;
 import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,19 +32,15 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Provides the status to commands, HTTP endpoints and other agents: the {@link HostReport} of this host, or a
- * {@link ClusterReport} that includes the reports of all other hosts.
+ * Makes the {@link HostReport} of this host, and collects those of all hosts for the {@link ClusterMonitor}.
  */
-public final class StatusService implements StatusSource {
-    /** A status of this age still counts as current. */
-    static final Duration MAX_FRESH_AGE = Duration.ofSeconds(1);
+public final class StatusService {
 
     private final Supplier<Optional<AgentStatus>> snapshots;
     private final Supplier<HoldfastConfig> config;
     private final Supplier<MemberList> members;
-    private final HistoryRecorder history;
+
     private final ClusterStatusCollector collector;
-    private final ClusterStatusCache cache = new ClusterStatusCache(this::collect);
 
     /**
      * Creates the service.
@@ -59,15 +51,12 @@ public final class StatusService implements StatusSource {
             Supplier<Optional<AgentStatus>> snapshots,
             Supplier<HoldfastConfig> config,
             Supplier<Peers> peers,
-            Supplier<MemberList> members,
-            HistoryRecorder history) {
-        this.history = history;
+            Supplier<MemberList> members) {
         this.members = members;
         this.snapshots = snapshots;
         this.config = config;
         this.collector = new ClusterStatusCollector(
-                (agent, request) -> peers.get().ask(agent, request, ClusterStatusCollector.TIMEOUT),
-                history::hasAgentRun);
+                (agent, request) -> peers.get().ask(agent, request, ClusterStatusCollector.TIMEOUT));
     }
 
     /** Returns this agent's status, or empty if its event loop does not respond. */
@@ -75,36 +64,13 @@ public final class StatusService implements StatusSource {
         return snapshots.get();
     }
 
-    @Override
+    /** Returns this agent's report, or empty if its event loop does not respond. */
     public Optional<HostReport> localReport() {
         return snapshot().map(this::toReport);
     }
 
-    @Override
-    public List<ClusterReport.Agent> peerReports() {
-        return clusterReport(MAX_FRESH_AGE).map(ClusterReport::peers).orElse(List.of());
-    }
-
-    @Override
-    public List<Event> history() {
-        return history.events();
-    }
-
-    /** Polls all hosts, bypassing the cache. Returns empty if this host's event loop does not respond. */
-    public Optional<ClusterReport> clusterReport() {
-        return clusterReport(Duration.ZERO);
-    }
-
-    Optional<ClusterReport> clusterReport(Duration maxAge) {
-        return cache.get(maxAge);
-    }
-
-    /** Returns the problems between the hosts as last seen, without waiting; empty before the first comparison. */
-    public Optional<List<Finding>> crossHostFindings() {
-        return cache.latest().map(ClusterReport::crossHostFindings);
-    }
-
-    private Optional<ClusterReport> collect() {
+    /** Polls all hosts, which may take seconds. Returns empty if this host's event loop does not respond. */
+    Optional<ClusterReport> collect() {
         Optional<AgentStatus> status = snapshot();
         if (status.isEmpty()) {
             return Optional.empty();

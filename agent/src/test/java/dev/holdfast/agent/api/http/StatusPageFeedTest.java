@@ -7,16 +7,14 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.api.http.ServerSentEvents.Feed;
-import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.Reports;
-import dev.holdfast.agent.monitoring.views.StatusSource;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -29,38 +27,25 @@ class StatusPageFeedTest {
 
     private final FakeSource source = new FakeSource();
     private final Scheduler scheduler = new Scheduler();
-    private final StatusPageFeed feed = new StatusPageFeed(source, scheduler);
+    private final StatusPageFeed feed = new StatusPageFeed(source::poll, List::of, scheduler);
 
-    /** Simulates this host, "a", and one peer, "b". A test can make either of them fail or hang. */
-    private static final class FakeSource implements StatusSource {
+    /** Simulates this host, "a", and one peer, "b".  */
+    private static final class FakeSource {
         /** A counter that differs in every report, like the advert counters of a real agent. */
         private final AtomicInteger adverts = new AtomicInteger();
 
         private final AtomicInteger peerPolls = new AtomicInteger();
-        private final CountDownLatch releasePeer = new CountDownLatch(1);
+
         private volatile String state = "BACKUP";
         private volatile boolean eventLoopHangs;
-        private volatile boolean peerHangs;
 
-        @Override
-        public List<Event> history() {
-            return List.of();
-        }
-
-        @Override
-        public Optional<HostReport> localReport() {
-            return eventLoopHangs ? Optional.empty() : Optional.of(status("a", state));
-        }
-
-        @Override
-        public List<ClusterReport.Agent> peerReports() throws InterruptedException {
+        Optional<ClusterReport> poll() {
             peerPolls.incrementAndGet();
-            if (peerHangs) {
-                releasePeer.await();
-            }
-            Optional<String> address = Optional.of("10.0.0.2");
-
-            return List.of(ClusterReport.Agent.responding(address, status("b", "BACKUP"), /* clockSkewSeconds= */ 0));
+            List<ClusterReport.Agent> agents = List.of(
+                    ClusterReport.Agent.local(Optional.of(status("a", state))),
+                    ClusterReport.Agent.responding(
+                            Optional.of("10.0.0.2"), status("b", "BACKUP"), /* clockSkewSeconds= */ 0));
+            return eventLoopHangs ? Optional.empty() : Optional.of(ClusterReport.of(agents, Instant.now()));
         }
 
         private HostReport status(String node, String state) {
@@ -75,7 +60,7 @@ class StatusPageFeedTest {
 
     @AfterEach
     void close() {
-        source.releasePeer.countDown();
+
         scheduler.close();
         feed.close();
     }
@@ -86,27 +71,25 @@ class StatusPageFeedTest {
 
     @Test
     void publishesLocalAndPeerReports() throws Exception {
-        JsonNode cluster = read(feed.awaitComplete(TIMEOUT));
-        assertThat(cluster.path("complete").asBoolean()).isTrue();
+        JsonNode cluster = read(feed.next(Feed.BEFORE_FIRST_VERSION, TIMEOUT));
+
         assertThat(cluster.at("/agents/0/self").asBoolean()).isTrue();
         assertThat(cluster.at("/agents/0/status/node").asText()).isEqualTo("a");
         assertThat(cluster.at("/agents/1/status/node").asText()).isEqualTo("b");
     }
 
     @Test
-    void publishesLocalChangeWhilePeerHangs() throws Exception {
-        source.peerHangs = true;
+    void publishesChange() throws Exception {
         Feed.Version first = feed.next(Feed.BEFORE_FIRST_VERSION, TIMEOUT).orElseThrow();
         source.state = "MASTER";
         feed.refresh();
         JsonNode cluster = read(feed.next(first.number(), TIMEOUT));
         assertThat(cluster.at("/agents/0/status/instances/0/state").asText()).isEqualTo("MASTER");
-        assertThat(cluster.path("complete").asBoolean()).isFalse();
     }
 
     @Test
     void doesNotPublishWhenOnlyCountersChange() throws Exception {
-        Feed.Version version = feed.awaitComplete(TIMEOUT).orElseThrow();
+        Feed.Version version = feed.next(Feed.BEFORE_FIRST_VERSION, TIMEOUT).orElseThrow();
         int advertsBefore = source.adverts.get();
         Duration moreThanTwoPolls = Duration.ofMillis(2500);
         assertThat(feed.next(version.number(), moreThanTwoPolls)).isEmpty();
@@ -124,7 +107,7 @@ class StatusPageFeedTest {
     @Test
     void pollsOnlyOnDemandAndStopsWaitingWhenClosed() throws Exception {
         assertThat(source.peerPolls).hasValue(0);
-        feed.awaitComplete(TIMEOUT);
+        feed.next(Feed.BEFORE_FIRST_VERSION, TIMEOUT);
         assertThat(source.peerPolls.get()).isPositive();
         feed.close();
         assertThat(feed.next(Long.MAX_VALUE, TIMEOUT)).isEmpty();

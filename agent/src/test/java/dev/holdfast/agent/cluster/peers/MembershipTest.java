@@ -15,6 +15,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +69,29 @@ class MembershipTest {
         assertThat(startAgent(NEW_TOKEN, OLD_TOKEN).list()).isEqualTo(list);
         assertThat(startAgent(NEW_TOKEN).list()).isEqualTo(list);
         assertThat(startAgent(ClusterSecret.random()).list()).isEqualTo(MemberList.EMPTY.join("a", detailsOfHost(1)));
+    }
+
+    @Test
+    void remembersAGoodbyeAcrossARestart() {
+        Membership first = startAgent(OLD_TOKEN);
+        first.merge("b", MemberList.EMPTY.join("b", detailsOfHost(2)), NO_TOKEN_IDS);
+        first.recordGoodbye("b");
+
+        assertThat(startAgent(OLD_TOKEN).list().entry("b").flatMap(Member::absence))
+                .map(Member.Absence::justJoined)
+                .contains(false);
+    }
+
+    @Test
+    void runningAgentEndsItsOwnAbsenceOnAllHosts() {
+        Membership membership = startAgent(OLD_TOKEN);
+        MemberList ofPeer =
+                membership.list().withAbsence("a", Optional.of(new Member.Absence(/* justJoined= */ true, 1)));
+        membership.merge("b", ofPeer, NO_TOKEN_IDS);
+        updateNetworkView(membership, Set.of("b"), Set.of());
+
+        assertThat(ofPeer.merge(membership.list()).entry("a").flatMap(Member::absence))
+                .isEmpty();
     }
 
     @Test

@@ -149,8 +149,13 @@ final class SampleMessages {
     }
 
     static MemberList memberList() {
-        var member =
-                new Member("cube01", /* generation= */ 3, /* revision= */ 2, memberDetails(), /* maintenance= */ true);
+        var member = new Member(
+                "cube01",
+                /* generation= */ 3,
+                /* revision= */ 2,
+                memberDetails(),
+                /* maintenance= */ true,
+                Optional.of(new Member.Absence(/* justJoined= */ true, /* sinceEpochMillis= */ 7)));
         var address = new AllowedAddress(VIRTUAL_ADDRESS, /* routerId= */ 100, /* generation= */ 1);
         var setting = new ClusterSetting(SettingKey.POLICY, "guarded", /* generation= */ 5, /* setBy= */ "cube01");
         return new MemberList(List.of(member), MemberList.Signing.REQUIRED, List.of(address), List.of(setting));

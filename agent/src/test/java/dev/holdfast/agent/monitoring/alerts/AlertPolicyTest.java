@@ -222,14 +222,17 @@ class AlertPolicyTest {
     }
 
     @Test
-    void reportsFinishedRepairInPastTense() {
+    void tellsUndeliveredRepairInTheAllClear() {
         Fault noReceiver = cutOffFromReceiver("a", "b", "c");
         cluster.run(40, poweredOff("a", "b"), NO_LEADER, noReceiver);
         cluster.history("c").recordForce();
         cluster.run(60, poweredOff("a", "b"), noReceiver);
         cluster.run(300, noReceiver);
 
-        assertThat(cluster.recover()).map(AlertMessage::title).containsExactly("c has repaired the Swarm");
+        assertThat(cluster.recover()).singleElement().satisfies(message -> {
+            assertThat(message.title()).isEqualTo("All is well again");
+            assertThat(message.text()).startsWith("c had to force a new cluster, which restarted its tasks. ");
+        });
     }
 
     @Test

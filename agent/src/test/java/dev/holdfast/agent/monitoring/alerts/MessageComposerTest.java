@@ -45,7 +45,7 @@ class MessageComposerTest {
                         "wait",
                         "expected-back",
                         lost
-                                + " Holdfast waits up to 20 s more before it repairs that: a manager left on purpose and is expected back."
+                                + " Holdfast waits up to 20 s more for the other managers, and then repairs the Swarm."
                                 + switchOn
                                 + "\nTo do: If clients get errors and the lost hosts are really off, end the wait with sudo holdfast heal now   # on c"),
                 Arguments.of(

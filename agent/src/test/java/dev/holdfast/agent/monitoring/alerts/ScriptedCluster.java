@@ -199,6 +199,7 @@ public final class ScriptedCluster {
         private VrrpState state;
         private Timestamp stateSince;
         private long generation;
+        private Optional<Member.Absence> absence = Optional.empty();
         private boolean agentRuns;
         private boolean linkDown;
         private boolean maintenance;
@@ -223,6 +224,7 @@ public final class ScriptedCluster {
         public void join() {
             MemberList before = members();
             generation = 1;
+            absence = Optional.of(new Member.Absence(true, now.wall().toEpochMilli()));
             hosts.stream()
                     .filter(host -> host.agentRuns)
                     .forEach(host -> ChangeNotices.noticesByKey(
@@ -248,6 +250,7 @@ public final class ScriptedCluster {
 
         public void stopAgent() {
             history.recordStop();
+            absence = Optional.of(new Member.Absence(false, now.wall().toEpochMilli()));
             others().filter(this::reaches).forEach(other -> {
                 other.history.syncWith(history);
                 other.heard.computeIfPresent(name(), (_, peer) -> peer.withShutdown(now));
@@ -341,7 +344,8 @@ public final class ScriptedCluster {
                     generation,
                     0,
                     new Member.Details(List.of(node.address), 9652, List.of(), spec.priority(), true),
-                    maintenance);
+                    maintenance,
+                    absence);
         }
 
         private Stream<Host> others() {
@@ -357,6 +361,9 @@ public final class ScriptedCluster {
         }
 
         private void receiveHeartbeats() {
+            if (others().anyMatch(this::reaches)) {
+                absence = Optional.empty();
+            }
             others().filter(this::reaches).forEach(other -> {
                 AgentReport latest = AgentReportFactory.create(other.name(), other.world);
                 heard.merge(other.name(), KnownPeers.Peer.of(latest, now), (peer, _) -> peer.withReport(latest, now));
@@ -525,7 +532,7 @@ public final class ScriptedCluster {
         }
 
         private PlannedWork plannedWork() {
-            return new PlannedWork(maintenance, members().entries(), history.plannedAbsences(world.peers()));
+            return PlannedWork.of(maintenance, members(), world.peers(), now);
         }
 
         private void checkHost() {

@@ -7,7 +7,6 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -77,10 +76,6 @@ public final class SimulatedHistory {
 
     public void recordMove(AddressMove move, KnownPeers peers) {
         log.write(self, AddressMove.toEvents(List.of(move), self, peers.byAddress(), move.nanos()));
-    }
-
-    public Set<String> plannedAbsences(KnownPeers peers) {
-        return PlannedAbsences.find(log, peers, clock.get());
     }
 
     public void recordNotice(String key, Description text) {

@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.agent.runtime.text.JsonCodec;
@@ -84,7 +85,7 @@ class AgentMetricsTest {
     void removesAndRestoresMetersWithTheirSource() {
         AtomicReference<AgentStatus> currentStatus = new AtomicReference<>(STATUS);
         AgentMetrics metrics = new AgentMetrics(
-                new AgentTimers(), () -> Optional.ofNullable(currentStatus.get()), Optional::empty, () -> false);
+                new AgentTimers(), () -> Optional.ofNullable(currentStatus.get()), List::of, () -> false);
         List<String> first = holdfastSamples(metrics);
         currentStatus.set(null);
         assertThat(holdfastSamples(metrics)).containsExactly("holdfast_up 0.0");
@@ -147,7 +148,7 @@ class AgentMetricsTest {
                     writer.set(Thread.currentThread());
                     return Optional.of(STATUS);
                 },
-                Optional::empty,
+                List::of,
                 () -> false);
         assertThat(Thread.ofVirtual().start(metrics::scrape).join(Duration.ofSeconds(30)))
                 .isTrue();
@@ -176,6 +177,11 @@ class AgentMetricsTest {
     }
 
     private static String scrape(Optional<AgentStatus> status, boolean keepalivedNames) {
-        return new AgentMetrics(new AgentTimers(), () -> status, Optional::empty, () -> keepalivedNames).scrape();
+        return new AgentMetrics(
+                        new AgentTimers(),
+                        () -> status,
+                        () -> status.map(HostFindings::of).orElse(List.of()),
+                        () -> keepalivedNames)
+                .scrape();
     }
 }

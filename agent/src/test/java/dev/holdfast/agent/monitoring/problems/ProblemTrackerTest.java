@@ -67,7 +67,7 @@ class ProblemTrackerTest {
         Problems problems = run(600, finding(obstacle, Finding.SWARM));
 
         assertThat(problems.firing()).extracting(Problem::key).contains(CRASH.key());
-        assertThat(problems.measured()).isFalse();
+        assertThat(problems.report().measured()).isFalse();
         assertThat(log).noneMatch(line -> line.startsWith("Problem over"));
     }
 

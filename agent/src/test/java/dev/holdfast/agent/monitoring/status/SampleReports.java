@@ -84,7 +84,6 @@ final class SampleReports {
                 List.of(ClusterReport.Agent.local(Optional.empty()), responding, unreachable),
                 List.of(problem()),
                 List.of(holder),
-                /* complete= */ true,
                 TIME);
     }
 

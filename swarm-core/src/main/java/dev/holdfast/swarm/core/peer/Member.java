@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -14,25 +15,40 @@ import java.util.regex.Pattern;
  * @param name the name of the host's agent
  * @param generation a counter of joins and removals, which is odd while the host is a member and even once it is
  *     forgotten
- * @param revision a counter of changes to the details or the maintenance flag within one generation
+ * @param revision a counter of changes to the other components within one generation
  * @param maintenance whether an operator has put the host into maintenance
+ * @param absence present from the host's join, or from its agent's goodbye, until that agent runs
  */
-public record Member(String name, long generation, long revision, Details details, boolean maintenance) {
+public record Member(
+        String name, long generation, long revision, Details details, boolean maintenance, Optional<Absence> absence) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,253}");
 
     /**
-     * Orders the versions of an entry. The last two keys only break ties, so that all hosts choose the same version.
+     * Orders the versions of an entry. The last three keys only break ties, so that all hosts choose the same version.
      */
     private static final Comparator<Member> OLDEST_FIRST = Comparator.comparingLong(Member::generation)
             .thenComparingLong(Member::revision)
             .thenComparing(member -> member.details().toString())
-            .thenComparing(Member::maintenance);
+            .thenComparing(Member::maintenance)
+            .thenComparing(member -> member.absence().toString());
 
     public Member {
         if (!NAME.matcher(name).matches() || generation < 1 || revision < 0) {
             throw new IllegalArgumentException("a member's name or generation is invalid");
         }
     }
+
+    public Member(String name, long generation, long revision, Details details, boolean maintenance) {
+        this(name, generation, revision, details, maintenance, Optional.empty());
+    }
+
+    /**
+     * An announced time without an agent. The host that learns of it writes it, and the agent removes it.
+     *
+     * @param justJoined whether the agent has yet to start for the first time
+     * @param sinceEpochMillis when it began, by the clock of the host that wrote it
+     */
+    public record Absence(boolean justJoined, long sinceEpochMillis) {}
 
     /**
      * The settings that a host publishes about itself.

@@ -127,12 +127,27 @@ public record MemberList(
 
     /** Returns a copy with the named host's maintenance flag set or cleared. */
     public MemberList withMaintenance(String name, boolean on) {
-        Optional<Member> existing = entry(name);
-        if (existing.isEmpty() || existing.get().maintenance() == on) {
-            return this;
-        }
-        Member old = existing.get();
-        return with(new Member(name, old.generation(), increment(old.revision()), old.details(), on));
+        return entry(name)
+                .map(old -> revise(old, old.details(), on, old.absence()))
+                .orElse(this);
+    }
+
+    /** Returns a copy in which the named host's agent is announced to be absent, or no longer is. */
+    public MemberList withAbsence(String name, Optional<Member.Absence> absence) {
+        return entry(name)
+                .map(old -> revise(old, old.details(), old.maintenance(), absence))
+                .orElse(this);
+    }
+
+    private MemberList revise(
+            Member old, Member.Details details, boolean maintenance, Optional<Member.Absence> absence) {
+        boolean same = old.details().equals(details)
+                && old.maintenance() == maintenance
+                && old.absence().equals(absence);
+        return same
+                ? this
+                : with(new Member(
+                        old.name(), old.generation(), increment(old.revision()), details, maintenance, absence));
     }
 
     /** Returns the addresses that containers may claim. */
@@ -240,13 +255,7 @@ public record MemberList(
             return join(name, details);
         }
         Member old = entry(name).orElseThrow();
-        if (!old.isMember()) {
-            return admit(name, details);
-        }
-        if (old.details().equals(details)) {
-            return this;
-        }
-        return with(new Member(name, old.generation(), increment(old.revision()), details, old.maintenance()));
+        return old.isMember() ? revise(old, details, old.maintenance(), old.absence()) : admit(name, details);
     }
 
     /** Returns a copy in which the member is replaced by a tombstone. */
