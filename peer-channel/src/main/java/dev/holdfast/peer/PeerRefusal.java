@@ -12,7 +12,7 @@ public enum PeerRefusal {
     NOT_TLS("it does not speak TLS"),
     /** The other side uses another TLS version, or its bytes were replayed or modified. */
     HANDSHAKE_FAILED("the TLS handshake failed"),
-    /** One side's certificate is not signed by any secret that the other side accepts. */
+    /** One side's certificate does not prove any secret that the other side accepts. */
     WRONG_TOKEN("it does not have the same token"),
     /** The other side knows the secret, but uses an invalid name. */
     BAD_NAME("its certificate does not name an agent"),

@@ -10,6 +10,8 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.ClusterStatusText;
 import dev.holdfast.agent.monitoring.status.GoldenFile;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
+import dev.holdfast.agent.monitoring.status.Reports;
+import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
@@ -498,7 +500,8 @@ class IncidentTextsTest {
     }
 
     private void status(Host host) {
-        ClusterReport report = host.status();
+        // As on the control socket.
+        ClusterReport report = Reports.read(JsonCodec.toTree(host.status()), ClusterReport.class);
         int exitCode = report.problems().stream().anyMatch(Finding::isError) ? 1 : 0;
         cluster.write(
                 host.name() + "$ holdfast status --check   # exit " + exitCode,

@@ -10,7 +10,6 @@ import dev.holdfast.agent.monitoring.views.ClusterStatusCollector;
 import dev.holdfast.agent.monitoring.views.StatusService;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.config.HoldfastConfig;
-import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +60,7 @@ public final class HttpPages implements Pages {
             meters = new AgentMetrics(
                     timers,
                     statusService::snapshot,
-                    () -> monitor.latest().map(ClusterReport::ownFindings).orElse(List.of()),
+                    () -> monitor.latest().map(ClusterReport::ownFindings),
                     () -> config.get().http().keepalivedMetrics());
         }
         return meters;

@@ -237,7 +237,13 @@ public final class Membership {
 
     /** Adds a host that runs {@code holdfast join}. */
     synchronized PeerReply join(PeerRequest.Join host) {
-        store(list().join(host.name(), host.details()).withAbsence(host.name(), absentFromNow(/* justJoined= */ true)));
+        // A reinstalled host is missed if it does not come back.
+        boolean hasRun = list().entry(host.name())
+                .filter(Member::isMember)
+                .filter(old -> !old.hasNeverStarted())
+                .isPresent();
+        store(list().join(host.name(), host.details())
+                .withAbsence(host.name(), absentFromNow(/* justJoined= */ !hasRun)));
         return list().hasMember(host.name())
                 ? new PeerReply.Done("")
                 : new PeerReply.Refused(PeerRefusal.TOO_MANY.label(), "the list of members is full");

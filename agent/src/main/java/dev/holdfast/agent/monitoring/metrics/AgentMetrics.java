@@ -31,7 +31,7 @@ public final class AgentMetrics {
     private static final Set<String> MISNAMED_METERS = Set.of("process.cpu.time", "system.cpu.count");
 
     private final Supplier<Optional<AgentStatus>> source;
-    private final Supplier<List<Finding>> findings;
+    private final Supplier<Optional<List<Finding>>> findings;
     private final List<Consumer<Scrape>> updates = new ArrayList<>();
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
@@ -40,13 +40,13 @@ public final class AgentMetrics {
      *
      * @param source the agent's status, or empty if the agent does not respond, which omits the meters that depend
      *     on it
-     * @param findings the problem tracker's latest findings of this host and between the hosts
+     * @param findings the problem tracker's latest findings of this host and between the hosts, if it has current ones
      * @param keepalivedNames whether to export the metric names of keepalived-exporter as well
      */
     public AgentMetrics(
             AgentTimers timers,
             Supplier<Optional<AgentStatus>> source,
-            Supplier<List<Finding>> findings,
+            Supplier<Optional<List<Finding>>> findings,
             BooleanSupplier keepalivedNames) {
         this.findings = findings;
         this.source = source;

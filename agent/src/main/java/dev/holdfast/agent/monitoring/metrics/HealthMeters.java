@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.metrics;
 
+import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -20,7 +21,8 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
                 registry,
                 "holdfast.problem",
                 "Problems of this host and between the hosts, by kind",
-                scrape -> scrape.status().stream().flatMap(_ -> problemRows(scrape.findings())));
+                scrape -> scrape.status().stream()
+                        .flatMap(status -> problemRows(scrape.findings().orElseGet(() -> HostFindings.of(status)))));
     }
 
     private static Stream<Row> problemRows(List<Finding> findings) {

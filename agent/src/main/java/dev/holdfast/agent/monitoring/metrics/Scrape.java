@@ -8,10 +8,10 @@ import java.util.Optional;
 /**
  * The data from which {@link AgentMetrics} updates all meters for one Prometheus scrape.
  *
- * @param findings those of this host and between the hosts
+ * @param findings those of this host and between the hosts; empty before the first poll, or if polls fail
  * @param status the agent's status; empty if its event loop does not respond
  */
-record Scrape(List<Finding> findings, Optional<AgentStatus> status) {
+record Scrape(Optional<List<Finding>> findings, Optional<AgentStatus> status) {
     /** Returns the value of the {@code up} gauges: 1 if the agent responded, otherwise 0. */
     long up() {
         return status.isPresent() ? 1 : 0;

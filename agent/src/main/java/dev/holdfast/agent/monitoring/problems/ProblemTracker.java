@@ -20,9 +20,12 @@ import java.util.stream.Stream;
  * Decides when a problem starts and ends. It takes each {@link ClusterReport} and the time, and moves every
  * {@link Problem} through its {@link Stage}s. It does no I/O and is not thread-safe.
  *
- * <p>Reports are at most five seconds apart while a problem is open, so the short delays end one second before a report.
+ * <p>Reports are usually five seconds apart, so the short delays end one second before a report.
  */
 public final class ProblemTracker {
+
+    /** Views ask each second. Those reports must not turn short blips into an alarm that only comes while somebody looks. */
+    private static final Duration MIN_STEP = Duration.ofSeconds(4);
 
     /** How long a host must be unheard. It outlasts the restart of an agent. */
     private static final Duration HOST_DELAY = Duration.ofSeconds(14);
@@ -53,10 +56,24 @@ public final class ProblemTracker {
     /** When those last changed, or a repair last ran. The first report counts as a change. */
     private Optional<Timestamp> disturbedAt = Optional.empty();
 
+    private Optional<Timestamp> steppedAt = Optional.empty();
+
     private record HostState(boolean answers, boolean inMaintenance, Optional<SwarmState> docker) {}
 
     /** Advances all problems with the latest report. */
     public Problems update(ClusterReport report, Timestamp now) {
+        boolean isDue =
+                steppedAt.filter(time -> time.isYoungerThan(MIN_STEP, now)).isEmpty();
+        List<Transition> transitions = isDue ? step(report, now) : List.of();
+        List<Problem> current = problems.values().stream()
+                .filter(problem -> !problem.isGoneFor(problem.relapse() ? LONG_PROBATION : PROBATION, now))
+                .sorted(Comparator.comparing(problem -> problem.finding().severity()))
+                .toList();
+        return new Problems(report, current, transitions);
+    }
+
+    private List<Transition> step(ClusterReport report, Timestamp now) {
+        steppedAt = Optional.of(now);
         Presence presence = report.presence();
         trackDisturbances(report, now);
         Map<String, Problem> reported = new LinkedHashMap<>();
@@ -78,11 +95,7 @@ public final class ProblemTracker {
                 .filter(problem -> !isForgotten(problem, now))
                 .limit(MAX_PROBLEMS)
                 .forEach(problem -> problems.put(problem.key(), problem));
-        List<Problem> current = problems.values().stream()
-                .filter(problem -> !problem.isGoneFor(problem.relapse() ? LONG_PROBATION : PROBATION, now))
-                .sorted(Comparator.comparing(problem -> problem.finding().severity()))
-                .toList();
-        return new Problems(report, current, transitions);
+        return transitions;
     }
 
     private void trackDisturbances(ClusterReport report, Timestamp now) {

@@ -43,9 +43,7 @@ public record PlannedWork(boolean inMaintenance, List<Member> members, Set<Strin
     }
 
     boolean hasNeverStarted(String host) {
-        return members.stream()
-                .anyMatch(member -> member.name().equals(host)
-                        && member.absence().filter(Member.Absence::justJoined).isPresent());
+        return members.stream().anyMatch(member -> member.name().equals(host) && member.hasNeverStarted());
     }
 
     boolean isInMaintenance(String host) {

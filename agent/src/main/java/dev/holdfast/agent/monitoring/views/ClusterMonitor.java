@@ -32,7 +32,7 @@ public final class ClusterMonitor {
     /** The poll interval under heavy VRRP load, when garbage collection could delay advertisements. */
     private static final Duration BUSY_POLL_INTERVAL = Duration.ofMinutes(1);
 
-    /** The maximum age of the cached cluster status while all hosts are reporting and there are no errors. */
+    /** The time between polls of the other hosts while all hosts are reporting and there are no errors. */
     private static final Duration MAX_AGE_WHILE_HEALTHY = Duration.ofSeconds(19);
 
     private final StatusService statusService;
@@ -81,9 +81,10 @@ public final class ClusterMonitor {
         return statusService.collect().map(report -> track(report, began).report());
     }
 
-    /** Returns the result of the last poll without waiting; empty before the first one. */
+    /** Returns the result of the last poll without waiting; empty before the first one, or if polls fail. */
     public Optional<ClusterReport> latest() {
-        return latest.map(Problems::report);
+        return latest.filter(_ -> System.nanoTime() - polledNanos < 2 * BUSY_POLL_INTERVAL.toNanos())
+                .map(Problems::report);
     }
 
     private synchronized Problems track(ClusterReport report, long began) {

@@ -57,7 +57,7 @@ public final class JsonCodec {
                     .build())
             .annotationIntrospector(new Conventions())
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
+            .disable(MapperFeature.AUTO_DETECT_IS_GETTERS, MapperFeature.USE_GETTERS_AS_SETTERS)
             .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
             .addModule(new Jdk8Module())
             .addModule(new EnumDefaults(VrrpState.FAULT, TrackerKind.CHECK, RiseFall.State.UNKNOWN))

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.peer.AllowedAddress;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.host.StateFolder;
 import java.net.InetAddress;
@@ -69,6 +70,19 @@ class MembershipTest {
         assertThat(startAgent(NEW_TOKEN, OLD_TOKEN).list()).isEqualTo(list);
         assertThat(startAgent(NEW_TOKEN).list()).isEqualTo(list);
         assertThat(startAgent(ClusterSecret.random()).list()).isEqualTo(MemberList.EMPTY.join("a", detailsOfHost(1)));
+    }
+
+    @Test
+    void reinstalledHostCountsAsStarted() {
+        Membership membership = startAgent(OLD_TOKEN);
+        membership.merge("b", MemberList.EMPTY.join("b", detailsOfHost(2)), NO_TOKEN_IDS);
+        membership.join(new PeerRequest.Join("b", detailsOfHost(2)));
+        membership.join(new PeerRequest.Join("c", detailsOfHost(3)));
+
+        assertThat(membership.list().members())
+                .filteredOn(Member::hasNeverStarted)
+                .map(Member::name)
+                .containsExactly("c");
     }
 
     @Test

@@ -3,7 +3,6 @@ package dev.holdfast.agent.monitoring.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.status.AgentStatus;
-import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.agent.runtime.text.JsonCodec;
@@ -85,7 +84,7 @@ class AgentMetricsTest {
     void removesAndRestoresMetersWithTheirSource() {
         AtomicReference<AgentStatus> currentStatus = new AtomicReference<>(STATUS);
         AgentMetrics metrics = new AgentMetrics(
-                new AgentTimers(), () -> Optional.ofNullable(currentStatus.get()), List::of, () -> false);
+                new AgentTimers(), () -> Optional.ofNullable(currentStatus.get()), Optional::empty, () -> false);
         List<String> first = holdfastSamples(metrics);
         currentStatus.set(null);
         assertThat(holdfastSamples(metrics)).containsExactly("holdfast_up 0.0");
@@ -148,7 +147,7 @@ class AgentMetricsTest {
                     writer.set(Thread.currentThread());
                     return Optional.of(STATUS);
                 },
-                List::of,
+                Optional::empty,
                 () -> false);
         assertThat(Thread.ofVirtual().start(metrics::scrape).join(Duration.ofSeconds(30)))
                 .isTrue();
@@ -177,11 +176,6 @@ class AgentMetricsTest {
     }
 
     private static String scrape(Optional<AgentStatus> status, boolean keepalivedNames) {
-        return new AgentMetrics(
-                        new AgentTimers(),
-                        () -> status,
-                        () -> status.map(HostFindings::of).orElse(List.of()),
-                        () -> keepalivedNames)
-                .scrape();
+        return new AgentMetrics(new AgentTimers(), () -> status, Optional::empty, () -> keepalivedNames).scrape();
     }
 }

@@ -8,7 +8,6 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -63,6 +62,6 @@ class AgentTimersTest {
     }
 
     private AgentMetrics createRegistry() {
-        return new AgentMetrics(timers, Optional::empty, List::of, () -> false);
+        return new AgentMetrics(timers, Optional::empty, Optional::empty, () -> false);
     }
 }

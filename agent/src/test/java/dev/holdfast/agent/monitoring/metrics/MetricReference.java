@@ -23,7 +23,10 @@ public final class MetricReference {
     /** Returns a Markdown table of the metrics whose names start with the prefix. */
     public static String table(String prefix) {
         String scrape = new AgentMetrics(
-                        sampleTimers(), () -> Optional.of(SampleAgentStatus.withAllMetrics()), List::of, () -> true)
+                        sampleTimers(),
+                        () -> Optional.of(SampleAgentStatus.withAllMetrics()),
+                        Optional::empty,
+                        () -> true)
                 .scrape();
         return Markdown.table(
                 List.of("metric", "labels", "type", "what it is"),

@@ -47,6 +47,15 @@ class ProblemTrackerTest {
     }
 
     @Test
+    void showsABlipBetweenTwoPollsWithoutCountingIt() {
+        for (int i = 0; i < 20; i++) {
+            Problems viewed = tracker.update(reportWith(CRASH), now.plus(Duration.ofSeconds(1)));
+            assertThat(viewed.report().has(CRASH.code())).isTrue();
+            assertThat(run(5).all()).isEmpty();
+        }
+    }
+
+    @Test
     void logsAFlappingProblemOnce() {
         for (int i = 0; i < 5; i++) {
             run(20, CRASH);
@@ -110,17 +119,20 @@ class ProblemTrackerTest {
         return new Finding(code, subject, subject + " fails", List.of());
     }
 
-    private Problems run(int seconds, Finding... findings) {
+    private ClusterReport reportWith(Finding... findings) {
         HostReport report = Reports.read(
                 Reports.withHostDefaults(JsonCodec.toTree(Map.of("node", "a", "problems", List.of(findings)))),
                 HostReport.class);
+        return ClusterReport.of(List.of(ClusterReport.Agent.local(Optional.of(report))), now.wall());
+    }
+
+    private Problems run(int seconds, Finding... findings) {
         Problems problems;
         int elapsed = 0;
         do {
             elapsed += 5;
             now = now.plus(Duration.ofSeconds(5));
-            problems = tracker.update(
-                    ClusterReport.of(List.of(ClusterReport.Agent.local(Optional.of(report))), now.wall()), now);
+            problems = tracker.update(reportWith(findings), now);
             problems.transitions().forEach(transition -> log.add(transition.logLine()));
         } while (elapsed < seconds);
         return problems;

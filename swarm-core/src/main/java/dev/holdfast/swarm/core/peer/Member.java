@@ -103,6 +103,11 @@ public record Member(
         return generation % 2 == 1;
     }
 
+    /** Returns whether the host has joined, and its agent has yet to start for the first time. */
+    public boolean hasNeverStarted() {
+        return absence.filter(Absence::justJoined).isPresent();
+    }
+
     /** Returns the newer of two entries for the same host. */
     Member merge(Member other) {
         return OLDEST_FIRST.compare(this, other) >= 0 ? this : other;
