@@ -2,7 +2,6 @@ package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.swarm.core.address.ServiceAddress;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
@@ -11,20 +10,16 @@ import java.util.stream.Stream;
  * {@code holdfast.address}.
  */
 final class AddressMeters extends SnapshotMeters<AgentStatus> {
-    @Override
-    public void bindTo(MeterRegistry registry) {
+    AddressMeters() {
         gauge(
-                registry,
                 "holdfast.address.held",
                 "1 if this host has the address",
                 status -> rows(status, address -> address.holders().contains(status.node()) ? 1 : 0));
         gauge(
-                registry,
                 "holdfast.address.ready",
                 "1 if a container for the address is ready on this host",
                 status -> rows(status, address -> address.ready().contains(status.node()) ? 1 : 0));
         gauge(
-                registry,
                 "holdfast.address.ready.hosts",
                 "Hosts with a ready container for the address",
                 status -> rows(status, address -> address.ready().size()));

@@ -95,7 +95,6 @@ public final class AgentMetrics {
     }
 
     private <S> void bind(SnapshotMeters<S> meters, Function<Scrape, Optional<S>> part) {
-        meters.bindTo(registry);
-        updates.add(scrape -> meters.update(part.apply(scrape)));
+        updates.add(scrape -> meters.update(registry, part.apply(scrape)));
     }
 }

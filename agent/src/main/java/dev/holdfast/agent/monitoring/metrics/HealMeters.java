@@ -11,7 +11,6 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.World;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.EnumSet;
 import java.util.List;
@@ -35,59 +34,39 @@ final class HealMeters extends SnapshotMeters<HealerStatus> {
             Action.RECONNECT,
             Action.REMOVE_LINK);
 
-    @Override
-    public void bindTo(MeterRegistry registry) {
-        gauge(
-                registry,
-                "holdfast.swarm.state",
-                "1 for the state that this node sees, 0 for others",
-                HealMeters::stateRows);
-        counter(registry, "holdfast.swarm.force", "Calls of force-new-cluster", heal -> resultRows(heal, Action.FORCE));
+    HealMeters() {
+        gauge("holdfast.swarm.state", "1 for the state that this node sees, 0 for others", HealMeters::stateRows);
+        counter("holdfast.swarm.force", "Calls of force-new-cluster", heal -> resultRows(heal, Action.FORCE));
         counter(
-                registry,
                 "holdfast.swarm.heal.refusals",
                 "Refusals of all rules",
                 heal -> rowPerKey("reason", List.of(Reason.values()), Reason::label, heal.refusals()));
         gauge(
-                registry,
                 "holdfast.swarm.managers",
                 "Managers of the Swarm as last known",
                 heal -> singleRow(quorum(heal).members()));
         gauge(
-                registry,
                 "holdfast.swarm.managers.reachable",
                 "Managers that the leader can reach",
                 heal -> singleRow(quorum(heal).votes()));
+        gauge("holdfast.swarm.heal.plan", "1, with the current healing plan and its reason", HealMeters::planRow);
         gauge(
-                registry,
-                "holdfast.swarm.heal.plan",
-                "1, with the current healing plan and its reason",
-                HealMeters::planRow);
-        gauge(
-                registry,
                 "holdfast.swarm.services.missing",
                 "Services with fewer running tasks than wanted",
                 HealMeters::missingServicesRow);
         gauge(
-                registry,
                 "holdfast.swarm.network.up",
                 "1 if this node's part of the overlay networks is alive",
                 heal -> serviceHealth(heal).map(services -> row(services.isNetworkUp() ? 1 : 0)));
         gauge(
-                registry,
                 "holdfast.swarm.service.faults",
                 "Failed checks of published ports and overlay networks, on all nodes",
                 heal -> serviceHealth(heal).map(services -> row(services.countReachabilityFaults())));
         counter(
-                registry,
                 "holdfast.swarm.cures",
                 "Repairs of services that run but are not reachable",
                 HealMeters::serviceRepairRows);
-        counter(
-                registry,
-                "holdfast.swarm.repairs",
-                "All other calls that change the Swarm",
-                HealMeters::otherRepairRows);
+        counter("holdfast.swarm.repairs", "All other calls that change the Swarm", HealMeters::otherRepairRows);
     }
 
     private static Stream<Row> stateRows(HealerStatus heal) {

@@ -3,7 +3,6 @@ package dev.holdfast.agent.monitoring.metrics;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -14,11 +13,9 @@ import java.util.stream.Stream;
  * code.
  */
 final class HealthMeters extends SnapshotMeters<Scrape> {
-    @Override
-    public void bindTo(MeterRegistry registry) {
-        gauge(registry, "holdfast.up", "1 if the event loop answered this scrape", scrape -> singleRow(scrape.up()));
+    HealthMeters() {
+        gauge("holdfast.up", "1 if the event loop answered this scrape", scrape -> singleRow(scrape.up()));
         gauge(
-                registry,
                 "holdfast.problem",
                 "Problems of this host and between the hosts, by kind",
                 scrape -> scrape.status().stream()

@@ -8,7 +8,6 @@ import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -19,73 +18,53 @@ import java.util.stream.Stream;
  * dashboards and alert rules keep working after a migration from keepalived.
  */
 final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
-    @Override
-    public void bindTo(MeterRegistry registry) {
-        gauge(registry, "keepalived.up", "1 if the agent answered this scrape", scrape -> singleRow(scrape.up()));
+    KeepalivedExporterMeters() {
+        gauge("keepalived.up", "1 if the agent answered this scrape", scrape -> singleRow(scrape.up()));
         gauge(
-                registry,
                 "keepalived.vrrp.state",
                 "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT",
                 scrape -> instances(scrape).flatMap(KeepalivedExporterMeters::stateRows));
         counter(
-                registry,
                 "keepalived.advertisements.received",
                 "Advertisements accepted",
                 perInstance(InstanceStatus::advertsReceived));
+        counter("keepalived.advertisements.sent", "Advertisements sent", perInstance(InstanceStatus::advertsSent));
         counter(
-                registry,
-                "keepalived.advertisements.sent",
-                "Advertisements sent",
-                perInstance(InstanceStatus::advertsSent));
-        counter(
-                registry,
                 "keepalived.become.master",
                 "How often MASTER was entered",
                 perInstance(KeepalivedExporterMeters::timesBecameMaster));
         counter(
-                registry,
                 "keepalived.release.master",
                 "How often MASTER was left",
                 perInstance(vrrp -> timesBecameMaster(vrrp) - (vrrp.state() == VrrpState.MASTER ? 1 : 0)));
         counter(
-                registry,
                 "keepalived.priority.zero.received",
                 "Resignations accepted",
                 perInstance(InstanceStatus::resignationsReceived));
+        counter("keepalived.priority.zero.sent", "Resignations sent", perInstance(InstanceStatus::resignationsSent));
         counter(
-                registry,
-                "keepalived.priority.zero.sent",
-                "Resignations sent",
-                perInstance(InstanceStatus::resignationsSent));
-        counter(
-                registry,
                 "keepalived.packet.length.errors",
                 "Refused for their length",
                 rejected(RejectReason.TRUNCATED, RejectReason.LENGTH));
-        counter(registry, "keepalived.ip.ttl.errors", "Refused for their TTL", rejected(RejectReason.TTL));
-        counter(registry, "keepalived.invalid.type.received", "Refused for their type", rejected(RejectReason.TYPE));
+        counter("keepalived.ip.ttl.errors", "Refused for their TTL", rejected(RejectReason.TTL));
+        counter("keepalived.invalid.type.received", "Refused for their type", rejected(RejectReason.TYPE));
         counter(
-                registry,
                 "keepalived.address.list.errors",
                 "Refused for their addresses",
                 rejected(RejectReason.ADDRESS_LIST, RejectReason.FOREIGN_ROUTER));
         counter(
-                registry,
                 "keepalived.advertisements.interval.errors",
                 "Refused for their interval",
                 rejected(RejectReason.ADVERT_INTERVAL, RejectReason.ZERO_INTERVAL));
         counter(
-                registry,
                 "keepalived.authentication.invalid",
                 "Always 0: an unknown type counts as a mismatch",
                 perInstance(_ -> 0));
         counter(
-                registry,
                 "keepalived.authentication.mismatch",
                 "Refused for their authentication type",
                 rejected(RejectReason.AUTH_TYPE));
         counter(
-                registry,
                 "keepalived.authentication.failure",
                 "Refused for their password or HMAC",
                 rejected(
@@ -96,8 +75,8 @@ final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
                         RejectReason.HMAC_UNKNOWN_KEY,
                         RejectReason.HMAC_BAD,
                         RejectReason.HMAC_REPLAY));
-        gauge(registry, "keepalived.script.status", "0 BAD, 1 GOOD", perScript(TrackerAndHookMeters::upValue));
-        gauge(registry, "keepalived.script.state", "Always 0, idle", perScript(_ -> 0));
+        gauge("keepalived.script.status", "0 BAD, 1 GOOD", perScript(TrackerAndHookMeters::upValue));
+        gauge("keepalived.script.state", "Always 0, idle", perScript(_ -> 0));
     }
 
     private static Stream<InstanceStatus> instances(Scrape scrape) {

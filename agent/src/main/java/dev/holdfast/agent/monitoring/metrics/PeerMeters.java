@@ -2,27 +2,19 @@ package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.peer.PeerRefusal;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** Meters for the TLS channel between the agents: members, connections, requests and refusals. */
 final class PeerMeters extends SnapshotMeters<PeersStatus> {
-    @Override
-    public void bindTo(MeterRegistry registry) {
+    PeerMeters() {
         gauge(
-                registry,
                 "holdfast.peers.configured",
                 "Members of the cluster, this one included",
                 peers -> singleRow(peers.configured()));
-        gauge(
-                registry,
-                "holdfast.peers.connected",
-                "Other agents that can be asked now",
-                peers -> singleRow(peers.connected()));
-        counter(registry, "holdfast.peers.requests", "Requests to other agents", PeerMeters::requestRows);
+        gauge("holdfast.peers.connected", "Other agents that can be asked now", peers -> singleRow(peers.connected()));
+        counter("holdfast.peers.requests", "Requests to other agents", PeerMeters::requestRows);
         counter(
-                registry,
                 "holdfast.peers.refused",
                 "Connections and messages of other agents that were refused",
                 PeerMeters::refusalRows);

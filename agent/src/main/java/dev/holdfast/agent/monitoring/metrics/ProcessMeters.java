@@ -2,7 +2,6 @@ package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.util.stream.Stream;
 
 /**
@@ -10,28 +9,23 @@ import java.util.stream.Stream;
  * lines.
  */
 final class ProcessMeters extends SnapshotMeters<AgentStatus> {
-    @Override
-    public void bindTo(MeterRegistry registry) {
+    ProcessMeters() {
         gauge(
-                registry,
                 "holdfast.build.info",
                 "1, with the running version",
                 status -> singleRow(1, "version", status.version()));
         counter(
-                registry,
                 "holdfast.reloads",
                 "Configuration reloads",
                 status -> Stream.of(
                         row(status.process().reloads(), "result", "success"),
                         row(status.process().reloadsRefused(), "result", "refused")));
         counter(
-                registry,
                 "holdfast.alerts",
                 "Messages delivered, and attempts that failed",
                 status -> successAndFailureRows(
                         status.alerts().delivered(), status.alerts().failed()));
         counter(
-                registry,
                 "holdfast.http.refused",
                 "Refused HTTP requests",
                 status -> rowPerKey(
@@ -40,7 +34,6 @@ final class ProcessMeters extends SnapshotMeters<AgentStatus> {
                         label -> label,
                         status.process().httpRefusals()));
         counter(
-                registry,
                 "holdfast.log.lines.dropped",
                 "Log lines that nobody read in time",
                 status -> singleRow(status.process().logLinesDropped()));

@@ -5,7 +5,6 @@ import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.vrrp.policy.RiseFall;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -16,10 +15,8 @@ import java.util.stream.Stream;
  * announce VRRP transitions.
  */
 final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
-    @Override
-    public void bindTo(MeterRegistry registry) {
+    TrackerAndHookMeters() {
         gauge(
-                registry,
                 "holdfast.tracker.up",
                 "1 up, 0 down; absent before the first result",
                 status -> trackersWithResult(status)
@@ -30,7 +27,6 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
                                 "kind",
                                 tracker.kind().label())));
         gauge(
-                registry,
                 "holdfast.tracker.value",
                 "The number in a tracked file",
                 status -> trackersWithResult(status)
@@ -41,20 +37,14 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
                 status.hooks().failed().getOrDefault(subject, 0L));
         BiFunction<AgentStatus, String, Stream<Row>> dropped =
                 (status, subject) -> singleRow(status.hooks().dropped().getOrDefault(subject, 0L));
-        counter(registry, "holdfast.notify.runs", "Notify hooks that ran", perInstance(runs));
+        counter("holdfast.notify.runs", "Notify hooks that ran", perInstance(runs));
+        counter("holdfast.notify.dropped", "Hooks ended because too many waited or ran", perInstance(dropped));
+        counter("holdfast.notify.group.runs", "Notify hooks of sync groups that ran", perGroup(runs));
         counter(
-                registry,
-                "holdfast.notify.dropped",
-                "Hooks ended because too many waited or ran",
-                perInstance(dropped));
-        counter(registry, "holdfast.notify.group.runs", "Notify hooks of sync groups that ran", perGroup(runs));
-        counter(
-                registry,
                 "holdfast.notify.group.dropped",
                 "Hooks of sync groups ended because too many waited or ran",
                 perGroup(dropped));
         counter(
-                registry,
                 "holdfast.notify.events.lost",
                 "Transitions that the reader of the FIFO missed",
                 status -> singleRow(status.process().fifoEventsLost()));

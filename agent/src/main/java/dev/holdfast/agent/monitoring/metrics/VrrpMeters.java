@@ -5,7 +5,6 @@ import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.List;
 import java.util.Locale;
@@ -14,71 +13,54 @@ import java.util.stream.Stream;
 
 /** Meters for the VRRP instances and their sync groups: state, priority, advertisements and address conflicts. */
 final class VrrpMeters extends SnapshotMeters<AgentStatus> {
-    @Override
-    public void bindTo(MeterRegistry registry) {
+    VrrpMeters() {
+        gauge("holdfast.vrrp.state", "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT", perInstance(VrrpMeters::stateRow));
         gauge(
-                registry,
-                "holdfast.vrrp.state",
-                "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT",
-                perInstance(VrrpMeters::stateRow));
-        gauge(
-                registry,
                 "holdfast.vrrp.priority",
                 "Effective priority, 1..255",
                 perInstance(vrrp -> singleRow(vrrp.effectivePriority())));
         gauge(
-                registry,
                 "holdfast.vrrp.addresses.held",
                 "Virtual addresses on the interface now",
                 perInstance(vrrp -> singleRow(vrrp.heldAddresses().size())));
         counter(
-                registry,
                 "holdfast.vrrp.transitions",
                 "How often a state was entered",
                 perInstance(vrrp -> rowPerKey("to", List.of(VrrpState.values()), VrrpState::name, vrrp.transitions())));
         counter(
-                registry,
                 "holdfast.vrrp.adverts.sent",
                 "Advertisements sent",
                 perInstance(vrrp -> singleRow(vrrp.advertsSent())));
         counter(
-                registry,
                 "holdfast.vrrp.adverts.received",
                 "Advertisements accepted",
                 perInstance(vrrp -> singleRow(vrrp.advertsReceived())));
         counter(
-                registry,
                 "holdfast.vrrp.resignations.sent",
                 "Advertisements sent with priority 0",
                 perInstance(vrrp -> singleRow(vrrp.resignationsSent())));
         counter(
-                registry,
                 "holdfast.vrrp.resignations.received",
                 "Advertisements accepted with priority 0",
                 perInstance(vrrp -> singleRow(vrrp.resignationsReceived())));
         counter(
-                registry,
                 "holdfast.vrrp.rejected",
                 "Datagrams refused",
                 perInstance(vrrp ->
                         rowPerKey("reason", List.of(RejectReason.values()), RejectReason::label, vrrp.rejected())));
         gauge(
-                registry,
                 "holdfast.vrrp.vip.conflict",
                 "Virtual addresses that another host holds too, now",
                 perInstance(vrrp -> singleRow(vrrp.conflicts().size())));
         counter(
-                registry,
                 "holdfast.vrrp.vip.conflicts",
                 "Other holders found while MASTER",
                 perInstance(vrrp -> singleRow(vrrp.conflictsFound())));
         counter(
-                registry,
                 "holdfast.vrrp.stray.rejected",
                 "Datagrams refused that belong to no instance",
                 VrrpMeters::strayRejectRows);
         gauge(
-                registry,
                 "holdfast.vrrp.group.state",
                 "Sync group: 0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT",
                 status -> status.vrrp().groups().stream()
