@@ -1,27 +1,19 @@
 package dev.holdfast.keepalived;
 
 import dev.holdfast.config.keywords.Keywords.Block;
-import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Statement.Word;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** One {@code vrrp_sync_group}. */
-final class GroupSection {
-    private final Diagnostics diagnostics;
-    private final ValueParser values;
-    private final String name;
-    private final Position at;
+final class GroupSection extends NamedSection {
     private final List<Item> members = new ArrayList<>();
     private final TrackBlocks tracks;
     private final NotifyOptions hooks;
-    private final Map<Position, String> omissions = new TreeMap<>();
     private @Nullable Item priorityChanges;
     private boolean usesWeights;
 
@@ -36,29 +28,20 @@ final class GroupSection {
             Statement section,
             Optional<Item> scriptUser,
             TrackerAndRuleLookup definitions) {
-        this.diagnostics = diagnostics;
-        this.values = values;
-        this.name = name;
-        this.at = section.at();
+        super(diagnostics, values, Block.VRRP_SYNC_GROUP, name, section);
         this.tracks = new TrackBlocks(diagnostics, values, definitions);
         this.hooks = new NotifyOptions(diagnostics, values, scriptUser);
-        for (Statement statement : section.inner()) {
-            read(statement);
-        }
+        readAll(section);
     }
 
     boolean hasHooks() {
         return !hooks.isEmpty();
     }
 
-    private String label() {
-        return "vrrp_sync_group " + name;
-    }
-
-    private void read(Statement statement) {
-        String label = label() + ": " + statement.keyword();
+    @Override
+    boolean read(Statement statement, String label, Source source) {
         if (hooks.read(statement, label) || tracks.read(statement, label)) {
-            return;
+            return true;
         }
         switch (statement.keyword()) {
             case "group" -> members(statement, label);
@@ -66,10 +49,10 @@ final class GroupSection {
                 priorityChanges = values.flag(statement, label).orElse(priorityChanges);
             case "sync_group_tracking_weight", "global_tracking" -> usesWeights = true;
             default -> {
-                diagnostics.keywordLeftOut(statement.at(), label, Block.VRRP_SYNC_GROUP, statement.keyword());
-                omissions.put(statement.at(), statement.keyword());
+                return false;
             }
         }
+        return true;
     }
 
     /** Reads the member names; a line may have several. */
@@ -106,7 +89,7 @@ final class GroupSection {
             return !wasUngrouped;
         });
         if (members.isEmpty()) {
-            diagnostics.warnSurprise(new Source(at, label()), "has no member and is ignored, as in keepalived");
+            diagnostics.warnSurprise(header, "has no member and is ignored, as in keepalived");
         }
         return !members.isEmpty();
     }
@@ -126,9 +109,7 @@ final class GroupSection {
     }
 
     void write(HoconWriter writer) {
-        writer.comment(label() + ", " + diagnostics.where(at));
-        diagnostics.commentOmissions(writer, omissions);
-        writer.open(name, new Source(at, label()));
+        open(writer);
         if (!members.isEmpty()) {
             writer.putList("members", members);
         }

@@ -5,22 +5,18 @@ import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
-import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.GarpOptions.GarpGroup;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.vrrp.engine.spec.VirtualRoute;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One {@code vrrp_instance}. */
-final class InstanceSection {
+final class InstanceSection extends NamedSection {
     private static final List<String> KEYS = List.of(
             "interface",
             "virtual-router-id",
@@ -34,11 +30,6 @@ final class InstanceSection {
             "track-interface",
             "notify-priority-changes");
 
-    private final Diagnostics diagnostics;
-    private final ValueParser values;
-    private final String name;
-    private final Position at;
-    private final Map<String, Item> settings = new HashMap<>();
     private final AddressSection addresses;
     private final AddressSection excluded;
     private final RoutingSection routes;
@@ -48,7 +39,6 @@ final class InstanceSection {
     private final TrackBlocks tracks;
     private final NotifyOptions hooks;
     private final GarpOptions garp;
-    private final Map<Position, String> omissions = new TreeMap<>();
     private @Nullable Duration advertInterval;
     private @Nullable Source advertSource;
     private @Nullable Source authentication;
@@ -70,11 +60,8 @@ final class InstanceSection {
             Optional<String> vmacPrefix,
             Optional<Item> scriptUser,
             TrackerAndRuleLookup definitions) {
-        this.diagnostics = diagnostics;
+        super(diagnostics, values, Block.VRRP_INSTANCE, name, section);
         this.virtualMac = new VirtualMacSection(diagnostics, vmacPrefix);
-        this.values = values;
-        this.name = name;
-        this.at = section.at();
         this.addresses = new AddressSection(diagnostics, values, true);
         this.excluded = new AddressSection(diagnostics, values, false);
         this.routes = new RoutingSection(diagnostics, values, definitions, "route", VirtualRoute::parse);
@@ -84,28 +71,21 @@ final class InstanceSection {
         this.tracks = new TrackBlocks(diagnostics, values, definitions);
         this.hooks = new NotifyOptions(diagnostics, values, scriptUser);
         this.garp = new GarpOptions(diagnostics, values);
-        for (Statement statement : section.inner()) {
-            read(statement);
-        }
+        readAll(section);
     }
 
     boolean hasHooks() {
         return !hooks.isEmpty();
     }
 
-    private String label() {
-        return "vrrp_instance " + name;
-    }
-
-    private void read(Statement statement) {
+    @Override
+    boolean read(Statement statement, String label, Source source) {
         String keyword = statement.keyword();
-        String label = label() + ": " + keyword;
-        Source source = new Source(statement.at(), label);
         if (hooks.read(statement, label)
                 || tracks.read(statement, label)
                 || transport.read(statement, label)
                 || protocol.read(statement, label)) {
-            return;
+            return true;
         }
         switch (keyword) {
             case "interface" -> set("interface", values.interfaceName(statement, label));
@@ -140,11 +120,10 @@ final class InstanceSection {
                 hmac = new HmacSection(diagnostics, values, statement, source);
             }
             default -> {
-                if (Keywords.find(Block.VRRP_INSTANCE, keyword).isEmpty() || !garp.read(keyword, statement, label)) {
-                    leaveOut(statement.at(), label, keyword);
-                }
+                return Keywords.find(Block.VRRP_INSTANCE, keyword).isPresent() && garp.read(keyword, statement, label);
             }
         }
+        return true;
     }
 
     /** keepalived keeps the first valid version, and checks it against the addresses above this line. */
@@ -158,11 +137,6 @@ final class InstanceSection {
         } else {
             settings.put("version", version);
         }
-    }
-
-    private void leaveOut(Position at, String label, String keyword) {
-        diagnostics.keywordLeftOut(at, label, Block.VRRP_INSTANCE, keyword);
-        omissions.put(at, keyword);
     }
 
     private void state(String state, Source source) {
@@ -202,10 +176,6 @@ final class InstanceSection {
         return Optional.of(new Item(value, source));
     }
 
-    private void set(String key, Optional<Item> item) {
-        item.ifPresent(found -> diagnostics.putOnce(settings, key, found));
-    }
-
     private void repeated(boolean before, Source source) {
         if (before) {
             diagnostics.repeated(source);
@@ -231,8 +201,7 @@ final class InstanceSection {
                 default -> {
                     // Here a word in the wrong place may well be the password.
                     String shown = Keywords.isKnown(entry.keyword()) ? entry.keyword() : ConfigFault.HIDDEN;
-                    diagnostics.keywordLeftOut(entry.at(), label + ": " + shown, Block.AUTHENTICATION, shown);
-                    omissions.put(entry.at(), shown);
+                    leaveOut(entry.at(), label + ": " + shown, Block.AUTHENTICATION, shown);
                 }
             }
         }
@@ -286,13 +255,11 @@ final class InstanceSection {
                             item.source().position(),
                             item.source().label(),
                             "off",
-                            "no such line: keepalived up to 2.2.8 reads it as on and ignores the password of " + label()
-                                    + ", so that two hosts would hold " + addressesText()));
+                            "no such line: keepalived up to 2.2.8 reads it as on and ignores the password of "
+                                    + header.label() + ", so that two hosts would hold " + addressesText()));
         }
 
-        writer.comment(label() + ", " + diagnostics.where(at));
-        diagnostics.commentOmissions(writer, omissions);
-        writer.open(name, new Source(at, label()));
+        open(writer);
         writer.putAll(KEYS, settings);
         Item own = settings.get("interface");
         String device = own == null ? null : own.rendered();
@@ -302,8 +269,7 @@ final class InstanceSection {
         addresses.overflowInto(excluded);
         writer.putList("addresses", addresses.items());
         if (addresses.isEmpty() && excluded.isEmpty()) {
-            diagnostics.warnSurprise(
-                    new Source(at, label()), "holds no address, as in keepalived; a hook may move one");
+            diagnostics.warnSurprise(header, "holds no address, as in keepalived; a hook may move one");
         }
         if (!excluded.isEmpty()) {
             writer.putList("excluded-addresses", excluded.items());
@@ -341,7 +307,7 @@ final class InstanceSection {
         if (device != null) {
             tracks.removeOwnInterface(device);
         }
-        tracks.followSwarm(new Source(at, label()));
+        tracks.followSwarm(header);
         tracks.write(writer, addressesText());
         hooks.write(writer);
         writer.close();
@@ -352,8 +318,8 @@ final class InstanceSection {
         if (transport.hasPeers() && !settings.containsKey("interface")) {
             diagnostics.fault(
                     FaultReason.MISSING,
-                    at,
-                    label() + ": interface",
+                    header.position(),
+                    header.label() + ": interface",
                     "",
                     "the interface on which the peers' adverts arrive. Holdfast listens on only one;"
                             + " with a wrong guess, two hosts would hold " + addressesText());
@@ -361,8 +327,8 @@ final class InstanceSection {
         if (isV3 && addresses.isEmpty()) {
             diagnostics.fault(
                     FaultReason.MISSING,
-                    at,
-                    label() + ": virtual_ipaddress",
+                    header.position(),
+                    header.label() + ": virtual_ipaddress",
                     "",
                     "an address, or version 2, on all hosts. Holdfast drops version 3 adverts without an address,"
                             + " so two hosts would be MASTER");
@@ -436,7 +402,7 @@ final class InstanceSection {
 
     /** Resets the settings that keepalived forbids in strict mode. */
     private void applyStrictMode(ProtocolOptions globalProtocol) {
-        protocol.applyStrictMode(globalProtocol, new Source(at, label()));
+        protocol.applyStrictMode(globalProtocol, header);
         if (authentication != null && hmac == null) {
             diagnostics.notCarried(authentication, "strict mode has no authentication, and keepalived ignores it too");
         }

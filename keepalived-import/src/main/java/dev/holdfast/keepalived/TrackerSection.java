@@ -1,24 +1,13 @@
 package dev.holdfast.keepalived;
 
 import dev.holdfast.config.keywords.Keywords.Block;
-import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /** The definition of a tracked script, file or process. */
-abstract sealed class TrackerSection permits ScriptSection, TrackFileSection, TrackProcessSection {
-    final Diagnostics diagnostics;
-    final ValueParser values;
-    private final Block block;
-    private final String label;
-    private final String name;
-    private final Position at;
+abstract sealed class TrackerSection extends NamedSection permits ScriptSection, TrackFileSection, TrackProcessSection {
     private final List<String> keys;
-    private final Map<String, Item> settings = new TreeMap<>();
-    private final Map<Position, String> omissions = new TreeMap<>();
 
     /**
      * @param block the kind of block
@@ -32,35 +21,12 @@ abstract sealed class TrackerSection permits ScriptSection, TrackFileSection, Tr
             String name,
             Statement section,
             List<String> keys) {
-        this.diagnostics = diagnostics;
-        this.values = values;
-        this.block = block;
-        this.label = section.keyword() + " " + name;
-        this.name = name;
-        this.at = section.at();
+        super(diagnostics, values, block, name, section);
         this.keys = keys;
     }
 
-    /** To be called once by the constructor of each kind. */
-    final void readAll(Statement section) {
-        for (Statement statement : section.inner()) {
-            String statementLabel = label + ": " + statement.keyword();
-            if (!read(statement, statementLabel, new Source(statement.at(), statementLabel))) {
-                diagnostics.keywordLeftOut(statement.at(), statementLabel, block, statement.keyword());
-                omissions.put(statement.at(), statement.keyword());
-            }
-        }
-    }
-
-    /** Reads one keyword; false if it has no counterpart. */
-    abstract boolean read(Statement statement, String statementLabel, Source source);
-
     /** Why keepalived ignores this tracker; empty if it is used. */
     abstract Optional<String> cannotRun();
-
-    final void set(String key, Optional<Item> item) {
-        item.ifPresent(found -> diagnostics.putOnce(settings, key, found));
-    }
 
     final Optional<Item> get(String key) {
         return Optional.ofNullable(settings.get(key));
@@ -98,9 +64,7 @@ abstract sealed class TrackerSection permits ScriptSection, TrackFileSection, Tr
     }
 
     final void write(HoconWriter writer) {
-        writer.comment(label + ", " + diagnostics.where(at));
-        diagnostics.commentOmissions(writer, omissions);
-        writer.open(name, new Source(at, label));
+        open(writer);
         writer.putAll(keys, settings);
         writer.close();
     }
