@@ -86,11 +86,8 @@ final class AddressSection {
     }
 
     /** Reads the lines of a block, one address each. */
-    void read(List<Statement> block, String label) {
-        for (Statement line : block) {
-            if (values.hasBlock(line, label)) {
-                continue;
-            }
+    void read(Statement block, String label) {
+        for (Statement line : values.entries(block, label)) {
             Source source = new Source(line.at(), label);
             List<String> words = line.words();
             Optional<String> fault = whySkipped(line.keyword(), words);

@@ -208,9 +208,7 @@ final class Converter implements TrackerAndRuleLookup {
                 case "vrrp_mcast_group6" ->
                     group6 = TransportOptions.group(diagnostics, values.string(statement, label), IpFamily.IPV6);
                 case "vrrp_version" -> version = values.number(statement, label);
-                case "vrrp_startup_delay" ->
-                    startupDelay = values.seconds(statement, label)
-                            .map(time -> ValueParser.time(time, new Source(statement.at(), label)));
+                case "vrrp_startup_delay" -> startupDelay = values.duration(statement, label);
                 case "vrrp_notify_priority_changes" -> priorityChanges = values.flag(statement, label);
                 case "vmac_prefix" -> vmacPrefix = values.word(statement, label);
                 case "script_user" -> scriptUser = userOf(statement, label);

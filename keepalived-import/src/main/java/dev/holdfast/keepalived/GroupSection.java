@@ -57,10 +57,7 @@ final class GroupSection extends NamedSection {
 
     /** Reads the member names; a line may have several. */
     private void members(Statement statement, String label) {
-        for (Statement entry : values.block(statement, label)) {
-            if (values.hasBlock(entry, label)) {
-                continue;
-            }
+        for (Statement entry : values.entries(statement, label)) {
             List<Word> words = new ArrayList<>(entry.arguments());
             words.addFirst(new Word(entry.keyword(), false));
             for (Word word : words) {

@@ -39,8 +39,7 @@ final class HmacSection {
             case "active_key" -> set("active-key", values.number(statement, label));
             case "anti_replay" -> set("anti-replay", choice(statement, at));
             case "mode" -> set("mode", choice(statement, at));
-            case "time_window" ->
-                set("time-window", values.seconds(statement, label).map(time -> ValueParser.time(time, at)));
+            case "time_window" -> set("time-window", values.duration(statement, label));
             default -> {
                 String shown = Keywords.isKnown(keyword) ? keyword : ConfigFault.HIDDEN;
                 diagnostics.keywordLeftOut(statement.at(), source.label() + ": " + shown, Block.AUTH_HMAC, shown);

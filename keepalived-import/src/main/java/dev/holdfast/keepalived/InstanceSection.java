@@ -101,12 +101,11 @@ final class InstanceSection extends NamedSection {
                 });
             case "nopreempt" -> set("preempt", flag(statement, label, "false", source));
             case "preempt" -> set("preempt", flag(statement, label, "true", source));
-            case "preempt_delay" ->
-                set("preempt-delay", values.seconds(statement, label).map(time -> ValueParser.time(time, source)));
-            case "virtual_ipaddress" -> addresses.read(values.block(statement, label), label);
-            case "virtual_ipaddress_excluded" -> excluded.read(values.block(statement, label), label);
-            case "virtual_routes" -> routes.read(values.block(statement, label), label);
-            case "virtual_rules" -> rules.read(values.block(statement, label), label);
+            case "preempt_delay" -> set("preempt-delay", values.duration(statement, label));
+            case "virtual_ipaddress" -> addresses.read(statement, label);
+            case "virtual_ipaddress_excluded" -> excluded.read(statement, label);
+            case "virtual_routes" -> routes.read(statement, label);
+            case "virtual_rules" -> rules.read(statement, label);
             case "promote_secondaries" -> set("promote-secondaries", flag(statement, label, "true", source));
             case "dont_track_primary" -> set("track-interface", flag(statement, label, "false", source));
             case "notify_master_rx_lower_pri" -> hooks.readRivalGone(statement, label);

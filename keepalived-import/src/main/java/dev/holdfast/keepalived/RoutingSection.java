@@ -55,11 +55,9 @@ final class RoutingSection {
         this.parse = parse;
     }
 
-    void read(List<Statement> block, String label) {
-        for (Statement line : block) {
-            if (!values.hasBlock(line, label)) {
-                line(line, label).ifPresent(items::add);
-            }
+    void read(Statement block, String label) {
+        for (Statement line : values.entries(block, label)) {
+            line(line, label).ifPresent(items::add);
         }
     }
 

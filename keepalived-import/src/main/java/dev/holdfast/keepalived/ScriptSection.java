@@ -49,7 +49,7 @@ final class ScriptSection extends TrackerSection {
                         _ -> ShellWords.split(statement.arguments().getFirst().text())
                                 .getFirst());
             }
-            case "interval", "timeout" -> set(statement.keyword(), time(statement, statementLabel));
+            case "interval", "timeout" -> set(statement.keyword(), values.duration(statement, statementLabel));
             case "rise", "fall" -> set(statement.keyword(), values.number(statement, statementLabel));
             case "weight" -> readWeight(statement, statementLabel);
             case "init_fail" -> set("init", Optional.of(new Item("down", source)));

@@ -112,10 +112,7 @@ final class TrackBlocks {
 
     /** Reads the lines of a block: a name, and {@code weight NUMBER [reverse]} if it has its own. */
     private void references(Statement statement, String label, List<Reference> into) {
-        for (Statement entry : values.block(statement, label)) {
-            if (values.hasBlock(entry, label)) {
-                continue;
-            }
+        for (Statement entry : values.entries(statement, label)) {
             Source source = new Source(entry.at(), label);
             // A trailing comma is a typo after an interface, but can be part of a tracker's name.
             String name = statement.keyword().equals("track_interface")

@@ -43,9 +43,9 @@ final class TrackProcessSection extends TrackerSection {
                                 .map(word -> new Item(HoconWriter.string(word.toLowerCase(Locale.ROOT)), source)));
             case "quorum" -> set("quorum", values.number(statement, statementLabel));
             case "quorum_max" -> set("quorum-max", values.number(statement, statementLabel));
-            case "delay" -> set("delay", time(statement, statementLabel));
-            case "fork_delay" -> set("fork-delay", time(statement, statementLabel));
-            case "terminate_delay" -> set("terminate-delay", time(statement, statementLabel));
+            case "delay" -> set("delay", values.duration(statement, statementLabel));
+            case "fork_delay" -> set("fork-delay", values.duration(statement, statementLabel));
+            case "terminate_delay" -> set("terminate-delay", values.duration(statement, statementLabel));
             case "full_command" -> set("full-command", Optional.of(new Item("true", source)));
             case "weight" -> readWeight(statement, statementLabel);
             default -> {

@@ -58,11 +58,6 @@ abstract sealed class TrackerSection extends NamedSection permits ScriptSection,
         }
     }
 
-    final Optional<Item> time(Statement statement, String statementLabel) {
-        return values.seconds(statement, statementLabel)
-                .map(time -> ValueParser.time(time, new Source(statement.at(), statementLabel)));
-    }
-
     final void write(HoconWriter writer) {
         open(writer);
         writer.putAll(keys, settings);

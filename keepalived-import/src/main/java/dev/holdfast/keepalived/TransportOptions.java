@@ -83,10 +83,7 @@ final class TransportOptions {
 
     /** Reads the peers with their options, one a line. */
     private void peers(Statement statement, String label) {
-        for (Statement entry : values.block(statement, label)) {
-            if (values.hasBlock(entry, label)) {
-                continue;
-            }
+        for (Statement entry : values.entries(statement, label)) {
             Map<String, String> limits = new HashMap<>();
             List<Word> words = entry.arguments();
             for (int i = 0; i < words.size(); i += 2) {

@@ -127,6 +127,13 @@ final class ValueParser {
         return statement.block();
     }
 
+    /** The lines of a block that is a list. A line with a block of its own is reported and left out. */
+    List<Statement> entries(Statement statement, String label) {
+        return block(statement, label).stream()
+                .filter(entry -> !hasBlock(entry, label))
+                .toList();
+    }
+
     /** keepalived's {@code [<BOOL>]}: no value means on; an unknown value gets a warning. */
     Optional<Item> flag(Statement statement, String label) {
         Source source = new Source(statement.at(), label);
@@ -224,6 +231,11 @@ final class ValueParser {
         }
         return word.map(
                 text -> Duration.ofNanos(new BigDecimal(text).movePointRight(9).longValueExact()));
+    }
+
+    /** The {@link #seconds} of a statement as a HOCON duration. */
+    Optional<Item> duration(Statement statement, String label) {
+        return seconds(statement, label).map(seconds -> time(seconds, new Source(statement.at(), label)));
     }
 
     static Item time(Duration time, Source source) {
