@@ -107,12 +107,8 @@ final class GroupSection extends NamedSection {
 
     void write(HoconWriter writer) {
         open(writer);
-        if (!members.isEmpty()) {
-            writer.putList("members", members);
-        }
-        if (priorityChanges != null) {
-            writer.put("notify-priority-changes", priorityChanges);
-        }
+        writer.putListIfAny("members", members);
+        writer.putIfSet("notify-priority-changes", priorityChanges);
         tracks.write(writer, "the addresses of its members");
         hooks.write(writer);
         writer.close();

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Writes readable HOCON, indented by two spaces, and remembers which line of keepalived.conf each key comes from. */
 final class HoconWriter {
@@ -47,13 +48,16 @@ final class HoconWriter {
         indent().append(key(key)).append(" = ").append(value.rendered()).append('\n');
     }
 
+    void putIfSet(String key, @Nullable Item value) {
+        if (value != null) {
+            put(key, value);
+        }
+    }
+
     /** Writes those of the keys that have a value, in this order. */
     void putAll(List<String> keys, Map<String, Item> values) {
         for (String key : keys) {
-            Item value = values.get(key);
-            if (value != null) {
-                put(key, value);
-            }
+            putIfSet(key, values.get(key));
         }
     }
 
@@ -63,6 +67,12 @@ final class HoconWriter {
             open(key);
             sections.values().forEach(write);
             close();
+        }
+    }
+
+    void putListIfAny(String key, List<Item> items) {
+        if (!items.isEmpty()) {
+            putList(key, items);
         }
     }
 

@@ -270,15 +270,9 @@ final class InstanceSection extends NamedSection {
         if (addresses.isEmpty() && excluded.isEmpty()) {
             diagnostics.warnSurprise(header, "holds no address, as in keepalived; a hook may move one");
         }
-        if (!excluded.isEmpty()) {
-            writer.putList("excluded-addresses", excluded.items());
-        }
-        if (!routes.items().isEmpty()) {
-            writer.putList("routes", routes.items());
-        }
-        if (!rules.items().isEmpty()) {
-            writer.putList("rules", rules.items());
-        }
+        writer.putListIfAny("excluded-addresses", excluded.items());
+        writer.putListIfAny("routes", routes.items());
+        writer.putListIfAny("rules", rules.items());
         protocol.write(writer, globalProtocol);
         // keepalived accepts signed adverts only from peers.
         transport.write(
@@ -294,9 +288,7 @@ final class InstanceSection extends NamedSection {
         } else if (authenticated && authentication != null) {
             writer.open("authentication", authentication);
             writer.put("type", new Item("pass", authentication));
-            if (password != null) {
-                writer.put("password", password);
-            }
+            writer.putIfSet("password", password);
             writer.close();
         }
         if (own != null) {

@@ -183,16 +183,10 @@ final class TransportOptions {
             peers.removeIf(peer -> isLocal(peer, virtualAddresses));
             warnIfSet(group, "unicast has no group, and keepalived ignores it too");
             writer.open("unicast", unicast);
-            if (source != null) {
-                writer.put("source", source);
-            }
+            writer.putIfSet("source", source);
             writer.putList("peers", peers.stream().map(this::rendered).toList());
-            if (ttl != null) {
-                writer.put("ttl", ttl);
-            }
-            if (oldChecksum != null) {
-                writer.put("old-checksum", oldChecksum);
-            }
+            writer.putIfSet("ttl", ttl);
+            writer.putIfSet("old-checksum", oldChecksum);
             // keepalived accepts any sender, so hosts that don't list each other still have one MASTER.
             if (!peersOnly && peers.stream().allMatch(peer -> peer.limits().isEmpty())) {
                 writer.put("peers-only", new Item("false", unicast));
@@ -209,12 +203,8 @@ final class TransportOptions {
         }
         if (source != null || group != null) {
             writer.open("multicast");
-            if (source != null) {
-                writer.put("source", source);
-            }
-            if (group != null) {
-                writer.put("group", group);
-            }
+            writer.putIfSet("source", source);
+            writer.putIfSet("group", group);
             writer.close();
         }
     }
