@@ -1,5 +1,6 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.loader.KeyPositions;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.Position;
@@ -50,13 +51,13 @@ record ConversionResult(
 
     /** The position of a HOCON key in keepalived.conf, or of its enclosing block if it is missing. */
     Position position(String key) {
-        Source source = sources.get(nearest(key));
+        Source source = sources.get(KeyPositions.nearest(sources.keySet(), key));
         return source == null ? Position.of(file) : source.position();
     }
 
     /** What a key of the HOCON is called in the keepalived.conf. */
     String label(String key) {
-        String nearest = nearest(key);
+        String nearest = KeyPositions.nearest(sources.keySet(), key);
         Source source = sources.get(nearest);
         String last = key.substring(key.lastIndexOf('.') + 1);
         if (source == null) {
@@ -64,17 +65,5 @@ record ConversionResult(
         }
         String keyword = nearest.equals(key) ? null : KEYWORDS.get(last);
         return keyword == null || source.label().endsWith(keyword) ? source.label() : source.label() + ": " + keyword;
-    }
-
-    private String nearest(String key) {
-        String outer = key;
-        while (!sources.containsKey(outer)) {
-            int cut = Math.max(outer.lastIndexOf('.'), outer.lastIndexOf('['));
-            if (cut < 0) {
-                return "";
-            }
-            outer = outer.substring(0, cut);
-        }
-        return outer;
     }
 }

@@ -3,6 +3,7 @@ package dev.holdfast.config.loader;
 import com.typesafe.config.ConfigOrigin;
 import dev.holdfast.config.report.Position;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -29,15 +30,20 @@ public record KeyPositions(String file, Map<String, Position> byKey, UnaryOperat
     }
 
     static Position find(String file, Map<String, Position> byKey, String key) {
+        return byKey.getOrDefault(nearest(byKey.keySet(), key), Position.of(file));
+    }
+
+    /** Returns the key if it is among the written ones, or else its closest parent that is, or else "". */
+    public static String nearest(Set<String> written, String key) {
         String current = key;
-        while (!byKey.containsKey(current)) {
+        while (!written.contains(current)) {
             int parentEnd = Math.max(current.lastIndexOf('.'), current.lastIndexOf('['));
             if (parentEnd < 0) {
-                return Position.of(file);
+                return "";
             }
             current = current.substring(0, parentEnd);
         }
-        return byKey.get(current);
+        return current;
     }
 
     /**
