@@ -24,7 +24,8 @@ final class AddressReader {
     private static final String ACCEPTED_ADDRESS = "a host address, as ADDRESS/PREFIX or ADDRESS";
     private static final String ACCEPTED_SCOPE = "global, site, link, host, nowhere, or a whole number 0..255";
     private static final String ACCEPTED_BROADCAST = "an IPv4 address, or + or - for the last or first of its subnet";
-    private static final String ACCEPTED_LABEL = "1..15 characters without spaces";
+    private static final ValueType<String> LABEL =
+            ValueType.matching("[^\\s\\p{Cc}\"'\\\\{}]{1,15}", "1..15 characters without spaces");
     private static final String IPV4_ONLY = "only with an IPv4 address";
 
     /** The kernel's numbers for the named address scopes, from rtnetlink(7). */
@@ -66,7 +67,7 @@ final class AddressReader {
         Optional<String> device =
                 section.readOptional("device", NameRules.ACCEPTED_INTERFACE, NameRules::validateInterface);
         boolean track = section.read("track", ValueType.BOOLEAN);
-        Optional<String> label = section.readOptional("label", ACCEPTED_LABEL, AddressReader::validateLabel);
+        Optional<String> label = section.readOptional("label", LABEL);
         Optional<Integer> scope = section.readOptional("scope", ACCEPTED_SCOPE, AddressReader::parseScope);
         Optional<String> broadcastText =
                 section.readOptional("broadcast", ACCEPTED_BROADCAST, AddressReader::validateBroadcast);
@@ -102,13 +103,6 @@ final class AddressReader {
 
     private boolean isOtherInterface(String device) {
         return !device.equals(interfaceName);
-    }
-
-    private static String validateLabel(String text) {
-        if (!text.matches("[^\\s\\p{Cc}\"'\\\\{}]{1,15}")) {
-            throw new IllegalArgumentException(ACCEPTED_LABEL);
-        }
-        return text;
     }
 
     private static int parseScope(String text) {

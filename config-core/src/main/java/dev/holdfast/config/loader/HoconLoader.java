@@ -49,8 +49,8 @@ public final class HoconLoader {
     private static final Pattern SECRET_LINE = Pattern.compile("(?i)pass|secret|alerts|://|\\bkey");
     private static final Pattern UNQUOTED_URL = Pattern.compile("url\\h*+[=:]\\h*+https?:");
 
-    /** Describes a valid value in error messages. */
-    private static final String ACCEPTED_NODE = "a name of 1..253 letters, digits, dots, - and _";
+    private static final ValueType<String> NODE =
+            ValueType.matching("[A-Za-z0-9._-]{1,253}", "a name of 1..253 letters, digits, dots, - and _");
 
     private static final int MAX_PARSER_MESSAGE_LENGTH = 200;
 
@@ -210,8 +210,7 @@ public final class HoconLoader {
     }
 
     private HoldfastConfig readConfig(HoconSection holdfast, ConfigReport report) {
-        String node = holdfast.readOptional("node", ACCEPTED_NODE, HoconLoader::validateNodeName)
-                .orElseGet(hostName);
+        String node = holdfast.readOptional("node", NODE).orElseGet(hostName);
 
         HoconSection log = holdfast.section("log");
         LogFormat logFormat = log.read("format", ValueType.oneOf(LogFormat.class));
@@ -276,13 +275,6 @@ public final class HoconLoader {
                     case ALERTS -> alerts.has("url");
                 })
                 .collect(Collectors.toSet());
-    }
-
-    private static String validateNodeName(String text) {
-        if (!text.matches("[A-Za-z0-9._-]{1,253}")) {
-            throw new IllegalArgumentException(ACCEPTED_NODE);
-        }
-        return text;
     }
 
     /** Looks up a substitution in {@code reference.conf} if neither the file nor the environment defines it. */

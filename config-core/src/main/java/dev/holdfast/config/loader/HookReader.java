@@ -39,7 +39,7 @@ final class HookReader {
     }
 
     private NotifyConfig read(HoconSection section, boolean allowsRivalGone) {
-        Optional<String> user = section.readOptional("user", NameRules.ACCEPTED_USER, NameRules::validateUser);
+        Optional<String> user = section.readOptional("user", NameRules.USER);
         Optional<Duration> timeout = section.read("timeout", ACCEPTED_TIMEOUT, HookReader::parseTimeout);
         NotifyConfig hooks = new NotifyConfig(
                 readHooks(section, "any", user, timeout),
@@ -67,8 +67,7 @@ final class HookReader {
             HoconSection item, Optional<String> defaultUser, Optional<Duration> defaultTimeout) {
         item.requirePresent("command", CommandReader.ACCEPTED);
         Optional<Command> command = item.readCommand("command");
-        Optional<String> user = item.readOptional("user", NameRules.ACCEPTED_USER, NameRules::validateUser)
-                .or(() -> defaultUser);
+        Optional<String> user = item.readOptional("user", NameRules.USER).or(() -> defaultUser);
         Optional<Duration> timeout = item.readOptional("timeout", ACCEPTED_TIMEOUT, HookReader::parseTimeout)
                 .orElse(defaultTimeout);
         item.rejectUnknownKeys();

@@ -13,14 +13,13 @@ final class NameRules {
     /** Describes a valid interface name in error messages. */
     static final String ACCEPTED_INTERFACE = "the name of a network interface, 1..15 characters without spaces and /";
 
-    /** Describes a valid user name in error messages. */
-    static final String ACCEPTED_USER = "the name of a user, or \"USER:GROUP\"";
+    static final ValueType<String> USER = ValueType.matching(
+            "\\w[\\w.@-]{0,255}\\$?(:\\w[\\w.@-]{0,255})?", "the name of a user, or \"USER:GROUP\"");
 
     private static final String ACCEPTED_NAME = "a name of 1..64 characters without spaces, quotes, \\, { and }";
     // Spaces delimit names in the state file and the log, and quotes delimit them in metrics.
     private static final Pattern NAME = Pattern.compile("[^\\s\\p{Cc}\"'\\\\{}]{1,64}");
     private static final Pattern INTERFACE = Pattern.compile("[^\\s\\p{Cc}/\"'\\\\{}]{1,15}");
-    private static final Pattern USER = Pattern.compile("\\w[\\w.@-]{0,255}\\$?(:\\w[\\w.@-]{0,255})?");
     private static final int LOOPBACK_FIRST_OCTET = 127;
     private static final IpAddress BROADCAST = IpAddress.parse("255.255.255.255");
 
@@ -36,13 +35,6 @@ final class NameRules {
     static String validateInterface(String text) {
         if (!INTERFACE.matcher(text).matches() || text.equals(".") || text.equals("..")) {
             throw new IllegalArgumentException(ACCEPTED_INTERFACE);
-        }
-        return text;
-    }
-
-    static String validateUser(String text) {
-        if (!USER.matcher(text).matches()) {
-            throw new IllegalArgumentException(ACCEPTED_USER);
         }
         return text;
     }

@@ -121,7 +121,7 @@ final class TrackerReader {
                 readWeight(section, TrackerKind.SCRIPT),
                 section.read("reverse", ValueType.BOOLEAN),
                 section.read("init", ValueType.oneOf(ScriptConfig.Init.class)),
-                section.readOptional("user", NameRules.ACCEPTED_USER, NameRules::validateUser),
+                section.readOptional("user", NameRules.USER),
                 writers);
     }
 

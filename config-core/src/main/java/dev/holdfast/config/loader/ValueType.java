@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -23,6 +24,17 @@ record ValueType<T>(String accepted, Function<String, T> parser) {
             case "false", "no", "off" -> false;
             default -> throw new IllegalArgumentException("not a boolean");
         };
+    }
+
+    /** Returns the type of the texts that match a regular expression as a whole. */
+    static ValueType<String> matching(String regex, String accepted) {
+        Pattern pattern = Pattern.compile(regex);
+        return new ValueType<>(accepted, text -> {
+            if (!pattern.matcher(text).matches()) {
+                throw new IllegalArgumentException(accepted);
+            }
+            return text;
+        });
     }
 
     /** Returns the type of the integers from {@code min} to {@code max}, inclusive. */
