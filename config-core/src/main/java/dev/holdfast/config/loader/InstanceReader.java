@@ -241,13 +241,7 @@ final class InstanceReader {
         AuthenticationReader.AuthSettings auth = authenticationReader.read(
                 section.secretSection("authentication"), spec.version(), spec.advertInterval());
         if (protocol.checks().strict()) {
-            protocolReader.checkStrict(
-                    section,
-                    spec.addresses(),
-                    spec.priority(),
-                    spec.initialState(),
-                    spec.preemptDelay(),
-                    auth.password());
+            protocolReader.checkStrict(section, spec, auth.password());
         }
         virtualMacReader
                 .read(section, spec.name(), spec.family(), spec.virtualRouterId(), transport)

@@ -1,14 +1,12 @@
 package dev.holdfast.config.loader;
 
 import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.ReceiveChecks;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.RivalPolicy;
-import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.Authentication;
-import java.time.Duration;
-import java.util.List;
 
 /**
  * Reads the rarely used VRRP protocol options of an instance for {@link InstanceReader}. Most of them mirror
@@ -54,20 +52,14 @@ final class ProtocolOptionsReader {
     }
 
     /** Reports the settings of an instance that strict mode forbids, like keepalived's {@code vrrp_strict}. */
-    void checkStrict(
-            HoconSection section,
-            List<VipAddress> addresses,
-            int priority,
-            VrrpState initialState,
-            Duration preemptDelay,
-            Authentication authentication) {
-        if (addresses.isEmpty()) {
+    void checkStrict(HoconSection section, InstanceSpec spec, Authentication authentication) {
+        if (spec.addresses().isEmpty()) {
             reportStrictViolation(section, "addresses", "[]", "at least one address");
         }
-        if (initialState == VrrpState.MASTER && priority != RouterSettings.OWNER_PRIORITY) {
+        if (spec.initialState() == VrrpState.MASTER && spec.priority() != RouterSettings.OWNER_PRIORITY) {
             reportStrictViolation(section, "initial-state", "master", "backup, or priority = 255");
         }
-        if (!preemptDelay.isZero()) {
+        if (!spec.preemptDelay().isZero()) {
             report.addFault(FaultReason.CONFLICT, section.path("preempt-delay"), "0s" + STRICT_MODE_SUFFIX);
         }
         if (authentication instanceof Authentication.Pass) {
