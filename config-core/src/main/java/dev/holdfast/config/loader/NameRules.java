@@ -13,8 +13,8 @@ final class NameRules {
     /** Describes a valid interface name in error messages. */
     static final String ACCEPTED_INTERFACE = "the name of a network interface, 1..15 characters without spaces and /";
 
-    static final ValueType<String> USER = ValueType.matching(
-            "\\w[\\w.@-]{0,255}\\$?(:\\w[\\w.@-]{0,255})?", "the name of a user, or \"USER:GROUP\"");
+    static final ValueType<String> USER =
+            ValueType.matching("\\w[\\w.@-]{0,255}\\$?(:\\w[\\w.@-]{0,255})?", "the name of a user, or \"USER:GROUP\"");
 
     private static final String ACCEPTED_NAME = "a name of 1..64 characters without spaces, quotes, \\, { and }";
     // Spaces delimit names in the state file and the log, and quotes delimit them in metrics.
