@@ -170,7 +170,7 @@ class AlertsTest {
         Command.Output untrusted = b.tryCommand("alerts", "test");
         assertThat(untrusted.exit()).isOne();
         assertThat(untrusted.err()).contains("[tls]");
-        assertThat(b.metric("holdfast_problem", "code", "alerts-failing")).isOne();
+        Await.untilEqual("the metric", SOON, () -> b.metric("holdfast_problem", "code", "alerts-failing"), 1.0);
         assertThat(b.metric("holdfast_alerts_total", "result", "failure")).isPositive();
         for (AgentProcess agent : List.of(a, b)) {
             assertThat(untrusted.err() + agent.log() + agent.cluster() + agent.metrics())

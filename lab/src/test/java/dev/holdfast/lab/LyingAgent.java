@@ -44,8 +44,12 @@ final class LyingAgent {
 
     private static final String NOTES = """
             {"clock": 9223372036854775807, "entries": [{"host": "%s", "runId": "1", "logicalTime": 9223372036854775807, "writtenAt": "2026-01-02T03:04:05Z",
-              "clockStep": 0, "event": {"phase": "one-off", "kind": "acted", "key": "%s", "description": {"subject": "%s", "title": "%s", "detail": "%s", "remedy": "%s"}, "age": 0, "clientWait": 0}}]}
-            """.replace("%s", EVIL);
+              "clockStep": 0, "event": {"phase": "one-off", "kind": "acted", "key": "%s", "description": {"subject": "%s", "title": "%s", "detail": "%s", "remedy": "%s"}, "age": 0, "clientWait": 0}},
+             {"host": "liar", "runId": "2", "logicalTime": %d, "writtenAt": "%t", "clockStep": 0,
+             "event": {"phase": "one-off", "kind": "acted", "key": "k", "description": {"subject": "%s", "title": "%s"}, "age": 0, "clientWait": 0}}]}
+            """.replace("%s", EVIL)
+            .replace("%d", Long.toString(System.currentTimeMillis()))
+            .replace("%t", Instant.now().toString());
 
     private static final String OWN_ADDRESS = "liar.address";
     private static final int PORT = 9652;

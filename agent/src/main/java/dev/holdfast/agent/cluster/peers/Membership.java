@@ -251,7 +251,9 @@ public final class Membership {
 
     /** Records an agent's goodbye, so that agents which start during its absence know of it too. */
     synchronized void recordGoodbye(String agent) {
-        store(list().withAbsence(agent, absentFromNow(/* justJoined= */ false)));
+        if (list().entry(agent).flatMap(Member::absence).isEmpty()) {
+            store(list().withAbsence(agent, absentFromNow(/* justJoined= */ false)));
+        }
     }
 
     private static Optional<Member.Absence> absentFromNow(boolean justJoined) {
