@@ -15,13 +15,11 @@ import java.util.function.Supplier;
  */
 public final class SimulatedHistory {
     private final String self;
-    private final Supplier<Timestamp> clock;
     private final EventLog log;
     private final OperationEvents operations = new OperationEvents();
 
     public SimulatedHistory(String self, Supplier<Timestamp> clock) {
         this.self = self;
-        this.clock = clock;
         this.log = new EventLog(self, clock);
     }
 
