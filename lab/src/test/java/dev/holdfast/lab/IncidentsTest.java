@@ -158,7 +158,7 @@ class IncidentsTest {
         AlertReceiver.start(lab.gateway(), lab, messages::add);
         List<Dockerd> engines = List.of(Dockerd.start(lab.host("a"), lab), Dockerd.start(lab.host("b"), lab));
         engines.forEach(engine -> agents.add(joined.add(engine, AlertReceiver.KEYS)));
-        awaitHealthy();
+        awaitSetUp();
         assertQuiet(Duration.ofSeconds(15));
         agents.getFirst().command("address", "allow", Examples.ADDRESS);
         Await.holdsFor(
@@ -186,7 +186,7 @@ class IncidentsTest {
     void sendsOneMessageForStrayAdvertsFromManySenders(Lab lab) {
         AlertReceiver.start(lab.gateway(), lab, messages::add);
         Stream.of("a", "b", "c").forEach(name -> agents.add(joined.add(lab.host(name), AlertReceiver.KEYS)));
-        awaitHealthy();
+        awaitSetUp();
         JsonNode instance = agents.getFirst().status().at("/instances/0");
         List<Runnable> senders = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
@@ -219,7 +219,7 @@ class IncidentsTest {
             agents.add(joined.add(engine, AlertReceiver.KEYS + "holdfast.swarm." + engine.restartSetting() + "\n"));
         }
         lab.awaitSoleHolder(first.host(), AgentCluster.VIP, LIMIT);
-        awaitHealthy();
+        awaitSetUp();
         return cluster;
     }
 
@@ -227,6 +227,11 @@ class IncidentsTest {
 
         agents.forEach(agent -> Await.untilEqual(
                 "the problems", OUTAGE, () -> agent.cluster().path("problems").toString(), "[]"));
+    }
+
+    /** Waits for a healthy cluster, and discards the notices of its joins. */
+    private void awaitSetUp() {
+        awaitHealthy();
         agents.stream()
                 .skip(1)
                 .forEach(agent -> Await.until(
