@@ -271,10 +271,11 @@ soak_ingress() {
   say "dev: three engines start in an emulated machine; its log is ${log#"$root"/}"
   # What it writes to its disk is forgotten at its end. The clone is there, to be read.
   # Its clock counts instructions, one a nanosecond. With the real time, raft times out on a slow or busy machine.
-  timeout 90m qemu-system-x86_64 -M q35 -accel tcg,thread=single -icount shift=0 -cpu max -smp 2 -m 4096 -nic none -display none \
+  # QEMU 7.2 corrupted the flags after a cmpxchg16b, which crashed the kernel. A second processor would only spin.
+  timeout 90m qemu-system-x86_64 -M q35 -accel tcg,thread=single -icount shift=0 -cpu Westmere,-cx16 -smp 1 -m 4096 -nic none -display none \
     -monitor none -no-reboot -serial file:"$log" -serial stdio -snapshot -drive file="$machine/disk",format=raw,if=virtio \
     -virtfs local,path="$root",mount_tag=clone,security_model=none,readonly=on -kernel "$machine/vmlinuz" -initrd "$machine/initrd.img" \
-    -append "root=/dev/vda rw console=ttyS0 init=/sbin/first quiet panic=1" </dev/null | tee "$table" || status=$?
+    -append "root=/dev/vda rw console=ttyS0 init=/sbin/first quiet panic=1 mitigations=off" </dev/null | tee "$table" || status=$?
   grep -q '^The ingress mesh held' "$table" || status=1
   soak_note $status "ingress: $(tail -n 1 "$table")" "$log" "./dev soak ingress"
 }
