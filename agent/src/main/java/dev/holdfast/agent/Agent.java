@@ -340,11 +340,16 @@ public final class Agent {
         cluster.apply(config, START_TIMEOUT);
         running = true;
         if (!warmUpFirst) {
-            // The warm-up runs in parallel with the rest of the startup, which takes longer.
-            Thread.ofPlatform()
-                    .daemon()
-                    .name("rehearsal")
-                    .start(() -> engine.rehearse(VrrpEngine.REHEARSALS_TO_COMPILE));
+            // Meeting the peers comes first. The warm-up begins just before this host could miss a MASTER.
+            long interval = config.vrrp().specs().stream()
+                    .mapToLong(spec -> spec.advertInterval().toMillis())
+                    .min()
+                    .orElse(0);
+            CompletableFuture.delayedExecutor(
+                            3 * interval,
+                            TimeUnit.MILLISECONDS,
+                            Thread.ofPlatform().daemon().name("rehearsal")::start)
+                    .execute(() -> engine.rehearse(VrrpEngine.REHEARSALS_TO_COMPILE));
         }
         trackers.apply(config.vrrp());
     }
