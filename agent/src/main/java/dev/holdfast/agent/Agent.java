@@ -134,6 +134,9 @@ public final class Agent {
     /** The number of simulated take-overs that gives the JIT compiler time to finish compiling the take-over code. */
     private static final int FULL_WARM_UP_ITERATIONS = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
 
+    /** How long a small host may need to meet its peers after a boot. */
+    private static final Duration WARM_UP_DELAY = Duration.ofSeconds(30);
+
     private final ConfigWatcher configWatcher;
     private final RunDir runDir;
     private final Path stateDir;
@@ -340,14 +343,12 @@ public final class Agent {
         cluster.apply(config, START_TIMEOUT);
         running = true;
         if (!warmUpFirst) {
-            // Meeting the peers comes first. The warm-up begins just before this host could miss a MASTER.
-            long interval = config.vrrp().specs().stream()
-                    .mapToLong(spec -> spec.advertInterval().toMillis())
-                    .min()
-                    .orElse(0);
+            // Cold code costs a take-over milliseconds. With slow adverts, meeting the peers matters more.
+            boolean fast = config.vrrp().specs().stream()
+                    .anyMatch(spec -> spec.advertInterval().toSeconds() == 0);
             CompletableFuture.delayedExecutor(
-                            3 * interval,
-                            TimeUnit.MILLISECONDS,
+                            fast ? 0 : WARM_UP_DELAY.toSeconds(),
+                            TimeUnit.SECONDS,
                             Thread.ofPlatform().daemon().name("rehearsal")::start)
                     .execute(() -> engine.rehearse(VrrpEngine.REHEARSALS_TO_COMPILE));
         }
