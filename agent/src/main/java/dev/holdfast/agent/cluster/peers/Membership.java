@@ -14,7 +14,6 @@ import dev.holdfast.swarm.host.StateFolder;
 import java.net.InetAddress;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -22,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  *       entry from it.
  * </ol>
  *
- * <p>This object's lock guards all mutable fields. Only {@link #list()} reads without it.
+ * <p>This object's lock guards all mutable fields. Only {@link #list()} and {@link #isInSyncWith} read without it.
  */
 public final class Membership {
     private static final String FILE = "members";
@@ -56,7 +56,7 @@ public final class Membership {
     private final Supplier<StateFolder> folder;
 
     /** The list that each connected agent sent last. */
-    private final Map<String, MemberList> peerLists = new HashMap<>();
+    private final Map<String, MemberList> peerLists = new ConcurrentHashMap<>();
 
     private volatile MemberList list = MemberList.EMPTY;
 
@@ -211,7 +211,7 @@ public final class Membership {
     }
 
     /** Returns whether the list that an agent sent last equals the current list. */
-    synchronized boolean isInSyncWith(String agent) {
+    boolean isInSyncWith(String agent) {
         return list().equals(peerLists.get(agent));
     }
 

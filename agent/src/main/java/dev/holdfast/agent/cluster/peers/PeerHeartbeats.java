@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * about once a second.
  *
  * <p>Each exchange runs on its own virtual thread, so that a slow agent does not delay the others. At most one
- * exchange runs for each agent. This class is thread-safe.
+ * exchange of each kind runs for each agent. This class is thread-safe.
  */
 final class PeerHeartbeats {
     /** An exchange carries both agents' reports, so none is started if the peer's report is younger than this. */
@@ -28,8 +28,11 @@ final class PeerHeartbeats {
     private final PeerReports reports;
     private final Runnable startNextRound;
 
-    /** The agents with which an exchange is running. */
-    private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
+    /** The agents with which reports are being exchanged. */
+    private final Set<String> reporting = ConcurrentHashMap.newKeySet();
+
+    /** The same for member lists. Saving one takes long on an SD card, and must not delay a report. */
+    private final Set<String> syncing = ConcurrentHashMap.newKeySet();
 
     /** The agents that must get this agent's report even if the last exchange was recent. */
     private final Set<String> urgent = ConcurrentHashMap.newKeySet();
@@ -45,11 +48,11 @@ final class PeerHeartbeats {
     /** Starts an exchange with each of these agents that needs one. Never blocks. */
     void startDueExchanges(Set<String> connectedAgents) {
         for (String name : connectedAgents) {
-            if (urgent.contains(name) || isReportStale(name) || !membership.isInSyncWith(name)) {
-                boolean wasIdle = inFlight.add(name);
-                if (wasIdle) {
-                    Thread.startVirtualThread(() -> exchangeWith(name));
-                }
+            if ((urgent.contains(name) || isReportStale(name)) && reporting.add(name)) {
+                Thread.startVirtualThread(() -> exchangeReports(name));
+            }
+            if (!membership.isInSyncWith(name) && syncing.add(name)) {
+                Thread.startVirtualThread(() -> exchangeMemberLists(name));
             }
         }
     }
@@ -64,18 +67,13 @@ final class PeerHeartbeats {
         return !reports.hasReportWithin(name, FRESH_REPORT_AGE);
     }
 
-    private void exchangeWith(String name) {
+    private void exchangeReports(String name) {
         try {
-            boolean wasUrgent = urgent.remove(name);
-            if (wasUrgent || isReportStale(name)) {
-                // The inbox stores the report that comes back.
-                var _ = peers.report(name, REPORT_TIMEOUT);
-            }
-            if (!membership.isInSyncWith(name)) {
-                exchangeMemberLists(name);
-            }
+            urgent.remove(name);
+            // The inbox stores the report that comes back.
+            var _ = peers.report(name, REPORT_TIMEOUT);
         } finally {
-            inFlight.remove(name);
+            reporting.remove(name);
             // If reportNow was called during this exchange, the round that it started has skipped this agent.
             if (urgent.contains(name)) {
                 startNextRound.run();
@@ -84,9 +82,13 @@ final class PeerHeartbeats {
     }
 
     private void exchangeMemberLists(String name) {
-        PeerReply reply = peers.ask(name, membership.toSyncRequest(), REPORT_TIMEOUT);
-        if (reply instanceof PeerReply.Members(MemberList remoteList, Set<String> tokenIds)) {
-            inbox.merge(name, remoteList, tokenIds);
+        try {
+            PeerReply reply = peers.ask(name, membership.toSyncRequest(), REPORT_TIMEOUT);
+            if (reply instanceof PeerReply.Members(MemberList remoteList, Set<String> tokenIds)) {
+                inbox.merge(name, remoteList, tokenIds);
+            }
+        } finally {
+            syncing.remove(name);
         }
     }
 }

@@ -202,8 +202,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         if (membersHadTimeToReconnect) {
             rebuildMembersIfTokenRetired();
         }
-        discovery.runIfDue(current, openChannel, states);
+        // Discovery may wait for the disk, and an address may wait for a report.
         heartbeats.startDueExchanges(PeerState.connectedNames(states));
+        discovery.runIfDue(current, openChannel, states);
     }
 
     /** After a token was removed from the configuration, drops the members that have not reconnected without it. */
