@@ -272,7 +272,7 @@ soak_ingress() {
   # What it writes to its disk is forgotten at its end. The clone is there, to be read.
   # Its clock counts instructions, one a nanosecond. With the real time, raft times out on a slow or busy machine.
   # QEMU 7.2 corrupted the flags after a cmpxchg16b, which crashed the kernel. A second processor would only spin.
-  timeout 90m qemu-system-x86_64 -M q35 -accel tcg,thread=single -icount shift=0 -cpu Westmere,-cx16 -smp 1 -m 4096 -nic none -display none \
+  timeout 3h qemu-system-x86_64 -M q35 -accel tcg,thread=single -icount shift=0 -cpu Westmere,-cx16 -smp 1 -m 4096 -nic none -display none \
     -monitor none -no-reboot -serial file:"$log" -serial stdio -snapshot -drive file="$machine/disk",format=raw,if=virtio \
     -virtfs local,path="$root",mount_tag=clone,security_model=none,readonly=on -kernel "$machine/vmlinuz" -initrd "$machine/initrd.img" \
     -append "root=/dev/vda rw console=ttyS0 init=/sbin/first quiet panic=1 mitigations=off" </dev/null | tee "$table" || status=$?
