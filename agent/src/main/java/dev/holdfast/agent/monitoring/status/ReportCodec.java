@@ -59,7 +59,8 @@ public final class ReportCodec {
         truncateArray(status, "problems", ClusterFindings.MAX_PER_HOST);
         String advice = Advice.remedy(FindingCode.OTHER, name);
         status.findParents("remedy").stream()
-                .filter(parent -> !"".equals(parent.get("remedy").textValue()))
+                .filter(parent -> parent.hasNonNull("remedy")
+                        && !"".equals(parent.get("remedy").textValue()))
                 .forEach(parent -> ((ObjectNode) parent).put("remedy", advice));
         return JsonCodec.read(status.put("node", name), HostReport.class);
     }

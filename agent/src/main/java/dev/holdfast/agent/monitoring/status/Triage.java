@@ -78,6 +78,8 @@ final class Triage {
                         presence.reports()
                                 .noneMatch(host ->
                                         host.maintenance() && host.node().equals(finding.subject()));
+                    // A host that is cut off can't judge the others.
+                    case NODE_DOWN, NETWORK_BROKEN, OVERLAY_PACKETS_LOST, SERVICE_UNREACHED -> !presence.isCutOff();
                     default -> true;
                 })
                 // Another witness would not help a host that is cut off, nor would starting the managers.

@@ -104,6 +104,16 @@ class ClusterStatusCollectorTest {
     }
 
     @Test
+    void addsNoRemedyToAFindingThatHasNone() {
+        ObjectNode cluster =
+                collectFromOnePeer(Reports.withHostDefaults(Reports.parse("""
+        {"problems": [{"code": "services-unknown", "subject": "swarm", "title": "Some services are starting", "remedy": null}]}""")).toString());
+
+        assertThat(cluster.at("/problems/1/title").asText()).isEqualTo("Some services are starting");
+        assertThat(cluster.at("/problems/1").hasNonNull("remedy")).isFalse();
+    }
+
+    @Test
     void listsDisconnectedPeersWithTheReason() {
         ObjectNode cluster = collect(
                 "",

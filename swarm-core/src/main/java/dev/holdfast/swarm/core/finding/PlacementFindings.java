@@ -1,8 +1,10 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.world.DataNodes;
+import dev.holdfast.swarm.core.world.Measurements;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
@@ -29,7 +31,8 @@ final class PlacementFindings {
         // A new leader lists healthy nodes as "unknown" for some seconds, so these nodes count as available.
         // So does one that is back, because Holdfast ends its own drain or pause.
         List<String> availableHosts = world.nodes().stream()
-                .filter(node -> node.isUnknown() || (node.isReady() && (node.isActive() || node.isCordoned())))
+                .filter(node -> (node.isUnknown() && !isLostInHeal(node, world))
+                        || (node.isReady() && (node.isActive() || node.isCordoned())))
                 .map(node -> taskMap.hostOf(node.id()))
                 .toList();
         List<Finding> findings = new ArrayList<>();
@@ -52,6 +55,10 @@ final class PlacementFindings {
             }
         }
         return findings;
+    }
+
+    private static boolean isLostInHeal(SwarmNode node, World world) {
+        return node.isCordoned() && Measurements.agentOn(node.id(), world).isEmpty();
     }
 
     /** Returns whether the service is stopped, and constrained to the host with its original data. */
