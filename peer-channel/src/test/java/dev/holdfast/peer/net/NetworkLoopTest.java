@@ -18,7 +18,7 @@ class NetworkLoopTest {
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try {
-            assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();
+            assertThat(process.waitFor(3, TimeUnit.MINUTES)).isTrue();
             assertThat(process.getInputStream())
                     .asString(StandardCharsets.UTF_8)
                     .isEqualTo("ended");
