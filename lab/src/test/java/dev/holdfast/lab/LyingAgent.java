@@ -47,15 +47,15 @@ final class LyingAgent {
               "clockStep": 0, "event": {"phase": "one-off", "kind": "acted", "key": "%s", "description": {"subject": "%s", "title": "%s", "detail": "%s", "remedy": "%s"}, "age": 0, "clientWait": 0}},
              {"host": "liar", "runId": "2", "logicalTime": %d, "writtenAt": "%t", "clockStep": 0,
              "event": {"phase": "one-off", "kind": "acted", "key": "k", "description": {"subject": "%s", "title": "%s"}, "age": 0, "clientWait": 0}}]}
-            """.replace("%s", EVIL)
-            .replace("%d", Long.toString(System.currentTimeMillis()))
-            .replace("%t", Instant.now().toString());
+            """.replace("%s", EVIL);
 
     private static final String OWN_ADDRESS = "liar.address";
     private static final int PORT = 9652;
     private static final long HUGE = StateVersion.MAX_EPOCH;
     private static final Duration WITHIN = Duration.ofSeconds(1);
 
+    private final String notes = NOTES.replace("%d", Long.toString(System.currentTimeMillis()))
+            .replace("%t", Instant.now().toString());
     private final String cluster;
     private final List<String> managers;
 
@@ -142,7 +142,7 @@ final class LyingAgent {
                             new PeerReply.Status(
                                     new PeerReply.Document(STATUS),
                                     Instant.now().getEpochSecond());
-                        case PeerRequest.Notes _ -> new PeerReply.Notes(new PeerReply.Document(NOTES));
+                        case PeerRequest.Notes _ -> new PeerReply.Notes(new PeerReply.Document(notes));
                         case PeerRequest.Reach _ -> new PeerReply.Reached(true);
                         case PeerRequest.Standing _ ->
                             new PeerReply.Standing(
