@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -219,6 +220,16 @@ class ImageTest {
             assertThat((double) others.size() / named.size())
                     .as("not in the cache: %s", others)
                     .isLessThan(0.2);
+        }
+    }
+
+    @Test
+    void startCacheHasTheClassesThatReadASwarm() throws IOException {
+        ProcessBuilder java = new ProcessBuilder(AgentProcess.executable().toString());
+        java.environment().put("HOLDFAST_JAVA_OPTS", "-XX:+PrintSharedArchiveAndExit");
+        try (BufferedReader classes = java.start().inputReader()) {
+            assertThat(classes.lines().filter(line -> line.contains("dockerjava")))
+                    .anyMatch(line -> line.contains(".SwarmNodePlatform "));
         }
     }
 

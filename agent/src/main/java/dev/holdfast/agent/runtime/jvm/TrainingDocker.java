@@ -1,0 +1,56 @@
+package dev.holdfast.agent.runtime.jvm;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+
+/**
+ * Stands in for Docker while {@code write-start-cache} trains the start cache, so that the cache has the code that reads
+ * a Swarm. The machine that builds or installs Holdfast may have none. The agent never runs this class.
+ */
+public final class TrainingDocker {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private TrainingDocker() {}
+
+    /**
+     * Answers until it is killed.
+     *
+     * @param arguments the path of the socket, and a JSON file with the answer for each path; any other path gets an empty list
+     */
+    public static void main(String[] arguments) throws IOException {
+        Map<?, ?> answers = JSON.readValue(new File(arguments[1]), Map.class);
+        try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            server.bind(UnixDomainSocketAddress.of(arguments[0]));
+            while (true) {
+                try (SocketChannel client = server.accept()) {
+                    answer(client, answers);
+                } catch (IOException | UncheckedIOException | NoSuchElementException e) {
+                    // On a slow host, the agent may have given up on this request.
+                }
+            }
+        }
+    }
+
+    private static void answer(SocketChannel client, Map<?, ?> answers) throws IOException {
+        List<String> head = new BufferedReader(Channels.newReader(client, US_ASCII))
+                .lines()
+                .takeWhile(line -> !line.isEmpty())
+                .toList();
+        String path = head.getFirst().split("[ ?]", -1)[1];
+        String body = answers.containsKey(path) ? JSON.writeValueAsString(answers.get(path)) : "[]";
+        client.write(US_ASCII.encode("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n" + body));
+    }
+}
