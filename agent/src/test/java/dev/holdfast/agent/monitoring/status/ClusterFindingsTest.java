@@ -328,6 +328,18 @@ class ClusterFindingsTest {
                 .doesNotContain("the Swarm has no leader");
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, false", "false, true"})
+    void blamesOtherNodesOnlyWhileItsOwnLinkIsUp(boolean linkDown, boolean blamed) throws Exception {
+        ObjectNode self = backup("a", 100).put("address", "this host");
+        self.withObject("/status").put("linkDown", linkDown).set("problems", JSON.readTree("""
+                [{"code": "network-broken", "severity": "error", "subject": "d", "title": "d is not in the overlay"}]"""));
+
+        assertThat(Reports.cluster(cluster(self, unreachable("b"), unreachable("c")), NOW)
+                        .has(FindingCode.NETWORK_BROKEN))
+                .isEqualTo(blamed);
+    }
+
     @Test
     void reportsMissingLeaderIfOnlyAStaleViewHasOne() throws Exception {
         ClusterReport cluster =
