@@ -104,7 +104,15 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** Creates a TLS handler that reports the result of its handshake to this connection. */
     final SslHandler newSslHandler(SSLEngine engine) {
         // Signing takes milliseconds, so the handshake's delegated tasks run outside the event loop.
-        SslHandler tls = new SslHandler(engine, Thread::startVirtualThread);
+        SslHandler tls = new SslHandler(engine, Thread::startVirtualThread) {
+            @Override
+            public void exceptionCaught(ChannelHandlerContext context, Throwable cause) throws Exception {
+                // A task may fail after the client has left and the pipeline is empty. Netty would log its stack trace.
+                if (!context.isRemoved()) {
+                    super.exceptionCaught(context, cause);
+                }
+            }
+        };
         // The connection's own deadline replaces Netty's handshake timeout.
         tls.setHandshakeTimeoutMillis(0);
         var _ = tls.handshakeFuture().addListener(handshake -> {

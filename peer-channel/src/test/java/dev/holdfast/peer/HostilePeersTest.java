@@ -8,6 +8,9 @@ import static dev.holdfast.peer.ChannelFixture.awaitRefusal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.holdfast.peer.ChannelFixture.Agent;
 import dev.holdfast.peer.PeerChannel.ChannelResponse;
 import dev.holdfast.peer.PeerChannel.PeerState;
@@ -15,12 +18,15 @@ import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +38,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import javax.security.auth.x500.X500Principal;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,6 +46,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tests that a channel refuses and counts hostile or foreign connections. Before each test, agent "a" connects
@@ -184,6 +192,34 @@ class HostilePeersTest {
                     .isInstanceOf(IOException.class);
         }
         awaitRefusal(b, refusal);
+    }
+
+    /** The certificate is checked on another thread, which may finish after the connection has gone. */
+    @Test
+    void logsNoStackTraceForClientsThatLeaveBeforeTheirRefusal() throws Exception {
+        KeyPair keys = KeyPairGenerator.getInstance("EC").generateKeyPair();
+        X509Certificate foreign = TlsIdentity.selfSigned(keys, new X500Principal("CN=c"), BigInteger.ONE);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(
+                TlsIdentity.keyManagers(keys.getPrivate(), foreign), new TrustManager[] {new TrustAllManager()}, null);
+        Logger netty = (Logger) LoggerFactory.getLogger("io.netty");
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        netty.addAppender(log);
+        try {
+            for (int i = 0; i < 100; i++) {
+                try (Socket socket = connectPlain()) {
+                    ((SSLSocket) context.getSocketFactory().createSocket(socket, "b", 0, /* autoClose= */ false))
+                            .startHandshake();
+                } catch (IOException e) {
+                    // The refusal was quicker this time.
+                }
+                await("only a to be left", () -> b.incomingConnections() == 1);
+            }
+        } finally {
+            netty.detachAppender(log);
+        }
+        assertThat(log.list).isEmpty();
     }
 
     private static final class TrustAllManager extends X509ExtendedTrustManager {
