@@ -96,7 +96,7 @@ class AlertsTest {
     private static Host join(Host host, AgentProcess member) {
         return setUp(
                 host,
-                "join " + member.host().address() + " --run-dir run --token-file "
+                "join " + member.host().address() + " --accept-commands --run-dir run --token-file "
                         + host.writeSecret("token", member.command("token")));
     }
 
