@@ -58,6 +58,9 @@ public final class JsonCodec {
             .annotationIntrospector(new Conventions())
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .disable(MapperFeature.AUTO_DETECT_IS_GETTERS, MapperFeature.USE_GETTERS_AS_SETTERS)
+            // Components come first, then derived properties by name: reflection lists methods in no fixed order.
+            .enable(MapperFeature.SORT_CREATOR_PROPERTIES_BY_DECLARATION_ORDER)
+            .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
             .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
             .addModule(new Jdk8Module())
             .addModule(new EnumDefaults(VrrpState.FAULT, TrackerKind.CHECK, RiseFall.State.UNKNOWN))
