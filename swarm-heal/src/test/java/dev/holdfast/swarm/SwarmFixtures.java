@@ -196,7 +196,8 @@ public final class SwarmFixtures {
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
                         /* sharedData= */ false,
-                        /* periodic= */ false));
+                        /* periodic= */ false,
+                        /* startFirst= */ false));
     }
 
     /** Returns the task "t1" of a service, running on the local node. */

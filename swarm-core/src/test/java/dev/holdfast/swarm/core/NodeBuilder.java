@@ -95,6 +95,11 @@ public final class NodeBuilder {
         return this;
     }
 
+    public NodeBuilder pausedByHoldfast() {
+        traits = new SwarmNode.Traits(Map.of("node.labels." + SwarmNode.PAUSED, "true"), Placements.Resources.ZERO);
+        return this;
+    }
+
     public NodeBuilder labels(String... keys) {
         labels = Set.of(keys);
         return this;

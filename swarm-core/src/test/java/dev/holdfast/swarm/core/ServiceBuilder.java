@@ -19,6 +19,7 @@ public final class ServiceBuilder {
     private boolean localData;
     private boolean oneShot;
     private boolean updating;
+    private boolean startFirst;
 
     public ServiceBuilder(String name) {
         this.name = name;
@@ -55,6 +56,11 @@ public final class ServiceBuilder {
         return this;
     }
 
+    public ServiceBuilder startFirst() {
+        startFirst = true;
+        return this;
+    }
+
     public ServiceBuilder updating() {
         updating = true;
         return this;
@@ -78,7 +84,8 @@ public final class ServiceBuilder {
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
                         /* sharedData= */ false,
-                        /* periodic= */ false));
+                        /* periodic= */ false,
+                        startFirst));
     }
 
     public static SwarmService.Mode mode(int replicas) {

@@ -136,7 +136,8 @@ public final class WorldBuilder {
                         Optional.ofNullable(intent),
                         /* blocker= */ Optional.empty(),
                         /* foreignForce= */ Optional.empty(),
-                        ForceReport.EMPTY),
+                        ForceReport.EMPTY,
+                        Set.of()),
                 AddressReport.EMPTY);
     }
 

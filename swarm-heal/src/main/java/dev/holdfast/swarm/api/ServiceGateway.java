@@ -10,7 +10,9 @@ import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -99,4 +101,14 @@ public interface ServiceGateway {
     /** Replaces every task of a service, like {@code docker service update --force}. Requires a leader. */
     @Mutating
     ApiReply<String> forceUpdate(String serviceId);
+
+    /**
+     * Finds the task containers that were created since the given time, and started while their predecessors still had
+     * the same local data. Returns the time of the latest such start, by service id.
+     */
+    ApiReply<Map<String, Instant>> findSharedVolumes(Instant since);
+
+    /** Adds or removes {@link SwarmService#REQUEUE_CONSTRAINT}. */
+    @Mutating
+    ApiReply<String> setRequeueConstraint(String serviceId, boolean present);
 }

@@ -84,12 +84,12 @@ final class DockerJson {
                     Set.of("Id", "State", "Status", "Labels", "Image", "ImageID", "Ports", "NetworkSettings")),
             entry(SwarmSpec.class, Set.of()),
             entry(SwarmNodeEngineDescription.class, Set.of("Labels")),
-            entry(Container.class, Set.of("Id", "State", "Labels", "NetworkSettings", "Mounts")),
+            entry(Container.class, Set.of("Id", "Created", "State", "Labels", "NetworkSettings", "Mounts")),
             entry(ContainerMount.class, Set.of("Name", "Source", "Destination", "Driver", "RW")),
             entry(InspectContainerResponse.class, Set.of("Id", "Name", "State", "HostConfig", "NetworkSettings")),
             entry(HostConfig.class, Set.of("RestartPolicy")),
             entry(NetworkSettings.class, Set.of("Networks")),
-            entry(ContainerNetwork.class, Set.of("NetworkID", "Aliases")));
+            entry(ContainerNetwork.class, Set.of("NetworkID", "EndpointID", "Aliases")));
 
     /** The length at which names, error messages and other retained strings are truncated. */
     private static final int MAX_TEXT_LENGTH = 500;

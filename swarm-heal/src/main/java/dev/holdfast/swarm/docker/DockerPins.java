@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import java.util.List;
+import java.util.Map;
 
 /** Edits a service's spec to add or remove a pin, the constraint that keeps it on the host with its data. */
 final class DockerPins {
@@ -44,6 +45,11 @@ final class DockerPins {
         }
     }
 
+    /** Returns whether a pin has replaced the update order {@code start-first} of the service with these labels. */
+    static boolean suspendsStartFirst(Map<String, String> labels) {
+        return labels.containsKey(OVERRIDES_WHILE_PINNED.getFirst().label());
+    }
+
     /** Undoes {@link #addPin}. */
     static void removePin(ObjectNode spec) {
         if (!(spec.path("Labels") instanceof ObjectNode labels)) {
@@ -62,7 +68,7 @@ final class DockerPins {
     }
 
     /** Removes only the last occurrence of the constraint, because an identical earlier one is the user's. */
-    private static void removeConstraint(ObjectNode spec, String constraint) {
+    static void removeConstraint(ObjectNode spec, String constraint) {
         if (spec.at("/TaskTemplate/Placement/Constraints") instanceof ArrayNode constraints) {
             List<String> expressions =
                     constraints.valueStream().map(JsonNode::asText).toList();

@@ -13,6 +13,8 @@ import com.github.dockerjava.api.model.SwarmNodeEngineDescription;
 import com.github.dockerjava.api.model.SwarmNodePlatform;
 import com.github.dockerjava.api.model.SwarmNodeResources;
 import com.github.dockerjava.api.model.SwarmNodeSpec;
+import com.github.dockerjava.api.model.UpdateConfig;
+import com.github.dockerjava.api.model.UpdateOrder;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode.Traits;
@@ -23,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Extracts the scheduling requirements of services and the properties of nodes from docker-java's model, as
@@ -48,7 +51,14 @@ final class DockerPlacements {
                 new Placements.Resources(orZero(reserved.getNanoCPUs()), orZero(reserved.getMemoryBytes())),
                 isOnePerNode(service),
                 data == DataLocation.SHARED,
-                orZero(service.restartPolicy().getDelay()) >= MIN_JOB_PERIOD.toNanos());
+                orZero(service.restartPolicy().getDelay()) >= MIN_JOB_PERIOD.toNanos(),
+                startsFirst(service));
+    }
+
+    private static boolean startsFirst(ServiceModel service) {
+        UpdateConfig update = service.spec().getUpdateConfig();
+        return (update != null && update.getOrder() == UpdateOrder.START_FIRST)
+                || DockerPins.suspendsStartFirst(orEmpty(service.spec().getLabels()));
     }
 
     /** Returns whether a node runs at most one replica, and every replica would mount the same data there. */
@@ -61,7 +71,7 @@ final class DockerPlacements {
         return (hasHostPort || limitedToOne) && !hasMountPerSlot;
     }
 
-    static Traits toTraits(SwarmNode node) {
+    static Traits toTraits(SwarmNode node, Set<String> ignoredLabels) {
         Optional<SwarmNodeDescription> description = Optional.ofNullable(node.getDescription());
         SwarmNodePlatform platform =
                 description.map(SwarmNodeDescription::getPlatform).orElseGet(SwarmNodePlatform::new);
@@ -74,6 +84,7 @@ final class DockerPlacements {
                 .map(SwarmNodeSpec::getLabels)
                 .orElse(Map.of())
                 .forEach((name, value) -> attributes.put("node.labels." + name, value));
+        ignoredLabels.forEach(name -> attributes.remove("node.labels." + name));
         description
                 .map(SwarmNodeDescription::getEngine)
                 .map(SwarmNodeEngineDescription::getLabels)

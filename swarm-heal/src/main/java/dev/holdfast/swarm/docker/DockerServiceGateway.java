@@ -33,6 +33,7 @@ import dev.holdfast.swarm.docker.DockerJson.TaskModel;
 import java.net.HttpURLConnection;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -164,6 +165,16 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
+    public ApiReply<String> setRequeueConstraint(String serviceId, boolean present) {
+        return api.updateService(serviceId, spec -> {
+            DockerPins.removeConstraint(spec, SwarmService.REQUEUE_CONSTRAINT);
+            if (present) {
+                spec.withArray("/TaskTemplate/Placement/Constraints").add(SwarmService.REQUEUE_CONSTRAINT);
+            }
+        });
+    }
+
+    @Override
     public ApiReply<String> forceUpdate(String serviceId) {
         return api.replaceTasks(serviceId);
     }
@@ -171,6 +182,11 @@ public final class DockerServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<List<TaskContainer>> listTaskContainers() {
         return api.listTaskContainers();
+    }
+
+    @Override
+    public ApiReply<Map<String, Instant>> findSharedVolumes(Instant since) {
+        return SharedVolumes.find(api, since);
     }
 
     @Override

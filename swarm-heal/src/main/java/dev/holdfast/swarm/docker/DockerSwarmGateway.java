@@ -265,17 +265,21 @@ public final class DockerSwarmGateway implements SwarmGateway {
         Availability availability = toEnum(spec.map(SwarmNodeSpec::getAvailability), Availability.UNKNOWN);
         boolean drainedByHoldfast = labels.remove(SwarmNode.DRAINED) && availability == Availability.DRAIN;
         boolean pausedByHoldfast = labels.remove(SwarmNode.PAUSED) && availability == Availability.PAUSE;
+        // If an operator makes an absent node active, the label stays but guards nothing, and a new pause is due.
+        NodeState state = toEnum(status.map(SwarmNodeStatus::getState), NodeState.UNKNOWN);
+        boolean activeWhileAway = availability == Availability.ACTIVE && state == NodeState.DOWN;
         return new SwarmNode(
                 id,
                 hostname,
                 toEnum(spec.map(SwarmNodeSpec::getRole), NodeRole.UNKNOWN),
                 drainedByHoldfast || pausedByHoldfast ? Availability.ACTIVE : availability,
-                toEnum(status.map(SwarmNodeStatus::getState), NodeState.UNKNOWN),
+                state,
                 address,
                 node.getVersion() == null ? 0 : orZero(node.getVersion().getIndex()),
                 Set.copyOf(labels),
                 manager,
-                DockerPlacements.toTraits(node));
+                DockerPlacements.toTraits(
+                        node, activeWhileAway ? Set.of(SwarmNode.DRAINED, SwarmNode.PAUSED) : Set.of()));
     }
 
     private static Manager toManager(

@@ -20,8 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -109,6 +111,15 @@ final class MountClassifier {
     /** Returns where a task container that runs on this host stores its data. */
     DataLocation classify(Container container) {
         return combine(orEmpty(container.getMounts()).stream().map(mount -> classifyContainerMount(container, mount)));
+    }
+
+    /** Returns the volume names and host paths of the local data that the container may write to. */
+    Set<String> writableLocalData(Container container) {
+        return orEmpty(container.getMounts()).stream()
+                .filter(mount -> Boolean.TRUE.equals(mount.getRw())
+                        && classifyContainerMount(container, mount) == DataLocation.LOCAL)
+                .map(mount -> text(mount.getName()).isEmpty() ? text(mount.getSource()) : text(mount.getName()))
+                .collect(Collectors.toSet());
     }
 
     private DataLocation classifyContainerMount(Container container, ContainerMount mount) {

@@ -15,7 +15,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import java.net.HttpURLConnection;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -38,6 +39,8 @@ final class StandaloneContainers {
     private static final String NEWEST_STOPPED =
             "/containers/json" + DockerApi.filter("status", "exited") + "&limit=1000";
 
+    private static final Pattern TASK_NAME = Pattern.compile("([\\w-]{1,63})\\.\\w+\\.\\w{25}");
+
     private static final Pattern ATTACH_ERROR = Pattern.compile("attach(ing)? to network|network \\w{25} not found");
 
     /** The exit code that Docker gives to a container that was running when the host went down. */
@@ -50,15 +53,13 @@ final class StandaloneContainers {
      * because old hosts have thousands, and some are corrupt.
      */
     static <T> ApiReply<List<T>> inspect(DockerApi api, Function<InspectContainerResponse, T> convert) {
-        return listNetworksByContainer(api, "/containers/json")
-                .flatMap(running -> inspectRunningAndStopped(api, running.keySet(), convert));
+        return listIds(api, "/containers/json").flatMap(running -> inspectRunningAndStopped(api, running, convert));
     }
 
     private static <T> ApiReply<List<T>> inspectRunningAndStopped(
             DockerApi api, Set<String> runningIds, Function<InspectContainerResponse, T> convert) {
         Set<String> ids = new LinkedHashSet<>(runningIds);
-        ApiReply<Set<String>> stopped =
-                listNetworksByContainer(api, NEWEST_STOPPED).map(Map::keySet);
+        ApiReply<Set<String>> stopped = listIds(api, NEWEST_STOPPED);
         if (stopped instanceof ApiReply.Ok<Set<String>>(Set<String> stoppedIds)) {
             ids.addAll(stoppedIds);
         }
@@ -82,20 +83,27 @@ final class StandaloneContainers {
                 && (refused.status() == HttpURLConnection.HTTP_NOT_FOUND || !wasRunning);
     }
 
-    /** Lists standalone containers, as a map from the container id to the ids of its Swarm networks. */
-    private static ApiReply<Map<String, List<String>>> listNetworksByContainer(DockerApi api, String path) {
-        Map<String, List<String>> networksByContainer = new LinkedHashMap<>();
+    private static ApiReply<Set<String>> listIds(DockerApi api, String path) {
+        Set<String> ids = new LinkedHashSet<>();
         ApiReply<?> reply = api.forEach(path, Container.class, container -> {
-            if (!orEmpty(container.getLabels()).containsKey("com.docker.swarm.service.id")) {
-                networksByContainer.putIfAbsent(text(container.getId()), networkIds(container));
+            if (isStandalone(container)) {
+                ids.add(text(container.getId()));
             }
         });
-        return reply.map(_ -> networksByContainer);
+        return reply.map(_ -> ids);
+    }
+
+    private static boolean isStandalone(Container container) {
+        return !orEmpty(container.getLabels()).containsKey("com.docker.swarm.service.id");
+    }
+
+    private static Stream<Map.Entry<String, ContainerNetwork>> swarmNetworks(Container container) {
+        return swarmNetworks(
+                Optional.ofNullable(container.getNetworkSettings()).map(ContainerNetworkSettings::getNetworks));
     }
 
     private static List<String> networkIds(Container container) {
-        return swarmNetworks(
-                        Optional.ofNullable(container.getNetworkSettings()).map(ContainerNetworkSettings::getNetworks))
+        return swarmNetworks(container)
                 .map(network -> text(network.getValue().getNetworkID()))
                 .toList();
     }
@@ -150,26 +158,43 @@ final class StandaloneContainers {
         return Objects.requireNonNullElse(container.getState(), container.new ContainerState());
     }
 
-    /** Returns a failed check for each running container that has dropped off an overlay network. */
+    /** Returns a failed check for each running container that has dropped off an overlay network, or off its service. */
     static List<CheckResult> check(DockerApi api) {
-        ApiReply<Map<String, List<String>>> reply = listNetworksByContainer(api, "/containers/json");
-        if (!(reply instanceof ApiReply.Ok<Map<String, List<String>>>(var networksByContainer))) {
+        Set<String> networkIds = new LinkedHashSet<>();
+        Set<String> standaloneIds = new HashSet<>();
+        Set<String> detachedServices = new HashSet<>();
+        ApiReply<Integer> reply = api.forEach("/containers/json", Container.class, container -> {
+            networkIds.addAll(networkIds(container));
+            if (isStandalone(container)) {
+                standaloneIds.add(text(container.getId()));
+            } else if (swarmNetworks(container)
+                    .anyMatch(
+                            network -> text(network.getValue().getEndpointId()).isEmpty())) {
+                detachedServices.add(text(orEmpty(container.getLabels()).get("com.docker.swarm.service.name")));
+            }
+        });
+        if (!(reply instanceof ApiReply.Ok<Integer>)) {
             return List.of(CheckResult.notChecked(
                     CheckResult.Kind.CONTAINER, "containers outside of services, because Docker did not answer"));
         }
-        Set<String> networkIds = new LinkedHashSet<>();
-        networksByContainer.values().forEach(networkIds::addAll);
+
         List<CheckResult> results = new ArrayList<>();
         for (String networkId : networkIds) {
-            results.addAll(checkNetwork(api, networkId, networksByContainer.keySet()));
+            results.addAll(checkNetwork(api, networkId, standaloneIds, detachedServices));
         }
         return List.copyOf(results);
     }
 
-    private static List<CheckResult> checkNetwork(DockerApi api, String networkId, Set<String> containerIds) {
+    private static List<CheckResult> checkNetwork(
+            DockerApi api, String networkId, Set<String> containerIds, Set<String> detachedServices) {
         ApiReply<JsonNode> reply = api.get("/networks/" + networkId + "?verbose=true", JsonNode.class);
         if (reply instanceof ApiReply.Ok<JsonNode>(JsonNode network)) {
-            return findDroppedOff(network, containerIds);
+            return Stream.concat(
+                            findDroppedOff(network, containerIds).stream(),
+                            findUnboundServices(network, detachedServices)
+                                    .filter(check ->
+                                            isOnNetwork(api, check.service().orElseThrow(), networkId)))
+                    .toList();
         }
         return List.of(CheckResult.notChecked(
                 CheckResult.Kind.CONTAINER, "containers outside of services on network " + networkId));
@@ -193,5 +218,35 @@ final class StandaloneContainers {
                         "container %1$s has dropped off network %2$s; docker restart %1$s brings it back"
                                 .formatted(text(endpoint.getValue(), "Name"), text(network, "Name"))))
                 .toList();
+    }
+
+    /**
+     * Returns a failed check for each service whose only tasks on the network count as standalone containers. Docker
+     * forgets the service of a container that it has created before a restart, and starts afterwards.
+     *
+     * @param detachedServices these are checked too: Docker lists a task of theirs as running, without its endpoint
+     */
+    static Stream<CheckResult> findUnboundServices(JsonNode network, Set<String> detachedServices) {
+        JsonNode services = network.path("Services");
+        Stream<String> standalone = services.path("").findValuesAsText("Name").stream()
+                .map(TASK_NAME::matcher)
+                .filter(Matcher::matches)
+                .map(task -> task.group(1));
+        return Stream.concat(standalone, detachedServices.stream())
+                .filter(_ -> text(network, "Driver").equals("overlay"))
+                .filter(service -> !services.has(service))
+                .map(service -> CheckResult.ofService(
+                        CheckResult.Kind.SERVICE_NAME,
+                        service,
+                        false,
+                        "the name %s leads to no task on network %s".formatted(service, text(network, "Name"))));
+    }
+
+    /** Any worker can give a container the name of a task, and must not get another network's service restarted that way. */
+    private static boolean isOnNetwork(DockerApi api, String service, String networkId) {
+        return api.get("/services/" + service, JsonNode.class) instanceof ApiReply.Ok<JsonNode>(JsonNode found)
+                && found.at("/Spec/TaskTemplate/Networks")
+                        .findValuesAsText("Target")
+                        .contains(networkId);
     }
 }

@@ -297,6 +297,8 @@ final class Executor {
             case Operation.StopContainer container -> environment.services().stop(container.subject());
             case Operation.StartContainer container -> environment.services().start(container.subject());
             case Operation.StartService service -> environment.services().forceUpdate(service.subject());
+            case Operation.Requeue(String id, boolean add) ->
+                environment.services().setRequeueConstraint(id, add);
             case Operation.RestartDocker _ ->
                 environment.host().restartDocker(current.config().heal().restartCommand());
 

@@ -27,6 +27,7 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -127,6 +128,7 @@ public final class Sensors {
             case Query.FindReachableNodes _ ->
                 findReachableNodes(world.persistentState().taskMap());
 
+            case Query.FindSharedVolumes _ -> findSharedVolumes(world);
             // Addresses of services.
             case Query.ListClaimants _ -> environment.services().listClaimants();
 
@@ -137,6 +139,17 @@ public final class Sensors {
             case Query.ListOverlayNetworks _ -> environment.services().listOverlayNetworks();
             case Query.ListLocalSubnets _ -> environment.addresses().subnets();
         };
+    }
+
+    /** Keeps the earlier results, because Swarm may remove the containers that show an overlap. */
+    private Map<String, Instant> findSharedVolumes(World world) {
+        Instant since = world.now().wall().minus(Query.FindSharedVolumes.RETENTION);
+        Map<String, Instant> starts = new HashMap<>(world.sharedVolumes());
+        if (environment.services().findSharedVolumes(since) instanceof ApiReply.Ok<Map<String, Instant>>(var found)) {
+            starts.putAll(found);
+        }
+        starts.values().removeIf(since::isAfter);
+        return starts;
     }
 
     private Set<Endpoint> findStalledManagers(World world) {

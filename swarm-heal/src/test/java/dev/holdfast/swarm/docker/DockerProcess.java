@@ -40,7 +40,7 @@ final class DockerProcess implements AutoCloseable {
     }
 
     /**
-     * Starts a daemon in an existing network namespace. A private {@code /run} isolates it from the host's own
+     * Starts a daemon in an existing network namespace. Private folders isolate it from the host's own
      * Docker.
      */
     static DockerProcess start(String namespace, Path directory, String... options) throws IOException {
@@ -52,12 +52,17 @@ final class DockerProcess implements AutoCloseable {
                         "-m",
                         "sh",
                         "-c",
-                        "mount -t tmpfs tmpfs /run && exec dockerd --data-root %1$s/data --exec-root %1$s/exec -H unix://%1$s/docker.sock --pidfile %1$s/pid %2$s"
+                        "mount -t tmpfs tmpfs /run && { [ ! -d /etc/docker ] || mount -t tmpfs tmpfs /etc/docker; } && exec dockerd --data-root %1$s/data --exec-root %1$s/exec -H unix://%1$s/docker.sock --pidfile %1$s/pid %2$s"
                                 .formatted(directory, String.join(" ", options)))
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();
         return new DockerProcess(namespace, directory, process);
+    }
+
+    /** Writes a tar file with the static busybox from the PATH, to be imported as an image. */
+    static void archiveBusybox(String archive) throws IOException, InterruptedException {
+        run("sh", "-c", "tar -C \"$(dirname \"$(command -v busybox)\")\" -chf \"$0\" busybox", archive);
     }
 
     URI uri() {
@@ -118,7 +123,9 @@ final class DockerProcess implements AutoCloseable {
 
     /** Runs a command on the host and returns its output. Throws if the exit status is not zero. */
     static String run(String... command) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        builder.environment().keySet().removeIf(name -> name.startsWith("DOCKER_"));
+        Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.waitFor() != 0) {
             throw new IOException(String.join(" ", command) + ": " + output);

@@ -2,12 +2,15 @@ package dev.holdfast.swarm.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
+import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
 import dev.holdfast.swarm.docker.DockerJson.TaskModel;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -211,5 +214,20 @@ class DockerServiceGatewayTest {
         SwarmTask task = DockerTasks.toListedTask(DockerJson.JSON.readValue(json, TaskModel.class))
                 .task();
         assertThat(task.onOverlay()).isEqualTo(onOverlay);
+    }
+
+    @Test
+    void findsServiceWhoseOnlyTaskCountsAsStandaloneOrLacksItsEndpoint() throws IOException {
+        JsonNode network = DockerJson.JSON.readTree("""
+                {"Name": "shop", "Driver": "overlay", "Services": {
+                  "": {"Tasks": [{"Name": "db.1.%1$s"}, {"Name": "web.1.%1$s"}, {"Name": "proxy"}]},
+                  "web": {"Tasks": [{"Name": "web.2.%1$s"}]}}}
+                """.formatted("t".repeat(25)));
+
+        assertThat(StandaloneContainers.findUnboundServices(network, Set.of("web", "cache")))
+                .map(CheckResult::text)
+                .containsExactly(
+                        "the name db leads to no task on network shop",
+                        "the name cache leads to no task on network shop");
     }
 }

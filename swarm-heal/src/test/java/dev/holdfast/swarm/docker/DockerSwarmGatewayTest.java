@@ -24,6 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests how {@link DockerSwarmGateway} polls the Swarm state and sends a force, against a {@link StubDockerServer} and
@@ -87,6 +89,17 @@ class DockerSwarmGatewayTest {
 
     private SwarmSnapshot poll() {
         return SwarmClassifier.classify(gateway.observe(), 0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"pause, down, true", "active, down, false", "active, ready, true"})
+    void ignoresLabelOfAbsentNodeThatAnOperatorHasActivated(String availability, String state, boolean cordoned) {
+        docker.respond("/info", 200, MANAGER_INFO.formatted(""));
+        docker.respond("/nodes", 200, NODES.replace("\"worker\"}", """
+                "worker","Availability":"%s","Labels":{"holdfast.paused":"true"}},"Status":{"State":"%s"}
+                """.formatted(availability, state)));
+
+        assertThat(poll().node("w1").orElseThrow().isCordoned()).isEqualTo(cordoned);
     }
 
     @Test

@@ -15,6 +15,7 @@ import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
@@ -173,13 +174,14 @@ class RealDockerTest {
             assertReadsServicesAndTasks(services, snapshot);
             assertReadsLocalState(services, dbServiceId);
             assertAdministersSwarm(daemon, client, gateway);
+            assertRequeueKeepsRunningTask(daemon, services, dbServiceId);
             assertForcedUpdateKeepsLabels(daemon, services, dbServiceId);
         }
     }
 
     private void importBusyboxWithVolume(DockerProcess daemon, String imageName) throws Exception {
         String archive = directory.resolve("busybox.tar").toString();
-        DockerProcess.run("tar", "-C", "/bin", "-cf", archive, "busybox");
+        DockerProcess.archiveBusybox(archive);
         daemon.docker("import", "--change=VOLUME /data", archive, imageName);
     }
 
@@ -251,6 +253,21 @@ class RealDockerTest {
         assertThat(DockerSwarmGateway.listNodes(new DockerApi(client, DockerApi.READ_TIMEOUT))
                         .describe())
                 .contains("leader=true");
+    }
+
+    private static void assertRequeueKeepsRunningTask(
+            DockerProcess daemon, DockerServiceGateway services, String dbServiceId) throws Exception {
+        String[] spec = {"service", "inspect", "--format={{json .Spec}}", "db"};
+        String[] tasks = {"service", "ps", "--quiet", "db"};
+        String specBefore = daemon.docker(spec);
+        String tasksBefore = daemon.docker(tasks);
+
+        assertThat(services.setRequeueConstraint(dbServiceId, true)).isInstanceOf(ApiReply.Ok.class);
+        assertThat(daemon.docker(spec)).contains(SwarmService.REQUEUE_CONSTRAINT);
+        assertThat(services.setRequeueConstraint(dbServiceId, false)).isInstanceOf(ApiReply.Ok.class);
+
+        assertThat(daemon.docker(spec)).isEqualTo(specBefore);
+        assertThat(daemon.docker(tasks)).isEqualTo(tasksBefore);
     }
 
     private static void assertForcedUpdateKeepsLabels(

@@ -376,7 +376,7 @@ class RejoinRealDockerTest {
      */
     private void startProxyOnOverlay(DockerProcess daemon) throws IOException, InterruptedException {
         String image = directory.resolve("busybox.tar").toString();
-        DockerProcess.run("tar", "-C", "/bin", "-cf", image, "busybox");
+        DockerProcess.archiveBusybox(image);
         daemon.docker("import", image, "busybox");
         daemon.docker("network", "create", "--driver", "overlay", "--attachable", "web");
         daemon.docker(

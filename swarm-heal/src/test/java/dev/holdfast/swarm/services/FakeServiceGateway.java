@@ -9,7 +9,9 @@ import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -29,6 +31,11 @@ public class FakeServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<List<TaskContainer>> listTaskContainers() {
         return new ApiReply.Ok<>(List.of());
+    }
+
+    @Override
+    public ApiReply<String> setRequeueConstraint(String serviceId, boolean present) {
+        return new ApiReply.NotSent<>();
     }
 
     @Override
@@ -69,6 +76,11 @@ public class FakeServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<String> start(String containerId) {
         return new ApiReply.NotSent<>();
+    }
+
+    @Override
+    public ApiReply<Map<String, Instant>> findSharedVolumes(Instant since) {
+        return new ApiReply.Ok<>(Map.of());
     }
 
     @Override

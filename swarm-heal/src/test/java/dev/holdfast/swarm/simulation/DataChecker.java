@@ -9,7 +9,7 @@ import java.util.Set;
 /**
  * Checks two invariants of the simulation: no agent causes a task to start on a host without its data, and no
  * two tasks write to the same volume. Agents prevent the first with pins (placement constraints), and the second
- * by draining nodes.
+ * by pausing or draining nodes.
  *
  * <p>Swarm also moves tasks on its own, so an agent is responsible for a task only from an operation that endangers the
  * task until the task runs again. A force endangers all tasks; other operations endanger the tasks that they stop. The
@@ -77,6 +77,12 @@ final class DataChecker {
     /** The IDs of the tasks that the old leader had already given up at a force. */
     private final Set<String> replacedBeforeForce = new HashSet<>();
 
+    /** A task as one Raft group lists it. */
+    private record BranchTask(RaftBranch branch, String id) {}
+
+    /** For how many consecutive seconds an agent has been able to pause the given-up node of each task. */
+    private final Map<BranchTask, Integer> secondsAbleToPause = new HashMap<>();
+
     DataChecker(Simulation simulation) {
         this.simulation = simulation;
     }
@@ -84,6 +90,7 @@ final class DataChecker {
     /** Records whether each healer is able to act. Called once per simulated second. */
     void tick() {
         for (RaftBranch branch : simulation.raft.branches) {
+            trackGivenUpTasks(branch);
             if (branch.forcedDaemon.isEmpty()) {
                 continue;
             }
@@ -97,14 +104,31 @@ final class DataChecker {
         }
     }
 
+    private void trackGivenUpTasks(RaftBranch branch) {
+        for (RaftStore.Task task : branch.store.tasks()) {
+            if (task.isRunning()
+                    && branch.store
+                            .findNodeOf(task)
+                            .filter(RaftStore.Node::isDown)
+                            .isPresent()) {
+                boolean able = simulation.daemons.stream()
+                        .anyMatch(docker -> docker.branch == branch
+                                && simulation.raft.canCommit(docker)
+                                && docker.host.canAct()
+                                && !docker.host.has(Fault.Kind.OBSERVE));
+                updateStreak(secondsAbleToPause, new BranchTask(branch, task.id()), able, SECONDS_TO_DRAIN);
+            }
+        }
+    }
+
     /**
      * Extends or resets a streak of seconds, which starts at 0. A streak that has reached the threshold is never reset,
      * because a healer that has once had enough time is not excused by a later outage.
      */
-    private static void updateStreak(Map<RaftBranch, Integer> seconds, RaftBranch branch, boolean able, int threshold) {
-        Integer streak = seconds.get(branch);
+    private static <K> void updateStreak(Map<K, Integer> seconds, K key, boolean able, int threshold) {
+        Integer streak = seconds.get(key);
         boolean continues = streak != null && (able || streak >= threshold);
-        seconds.put(branch, continues ? streak + 1 : 0);
+        seconds.put(key, continues ? streak + 1 : 0);
     }
 
     /** Ends the agents' responsibility for the host's tasks, which the operator is moving on purpose. */
@@ -192,7 +216,9 @@ final class DataChecker {
                         "s%d runs twice on %s".formatted(task.service(), host),
                         Exemption.firstOf(
                                 Exemption.STARTED_BY_OTHER_BRANCH.when(isHiddenFromHealer(old, branch, host)),
-                                Exemption.SWARM_OVERLAPS.when(!endangeredByAgent),
+                                Exemption.SWARM_OVERLAPS.when(!endangeredByAgent
+                                        && secondsAbleToPause.getOrDefault(new BranchTask(branch, old.id()), 0)
+                                                < SECONDS_TO_DRAIN),
                                 findExemption(branch, hadTimeToDrain),
                                 Exemption.DATA_MOVING.when(justForced && replacedBeforeForce.contains(old.id())))));
             }

@@ -58,7 +58,7 @@ enum Exemption {
     CALLS_REFUSED(20),
     /** Docker responded so slowly that Swarm started the task before it was pinned. */
     PINS_TOO_SLOW(1),
-    /** Swarm started a task while its predecessor was still running, without any agent being involved. */
+    /** Swarm started a task while its predecessor was still running, before any agent could pause the node. */
     SWARM_OVERLAPS(145),
     /** The repair needs the peer channel or a rejoin, and the configuration disables that feature. */
     SWITCHED_OFF(410),

@@ -77,6 +77,8 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
         // The following faults occur only in hand-written scenarios.
         /** An operator runs {@code holdfast heal now}. */
         HEAL_NOW,
+        /** An operator deploys the unchanged stack, after which Swarm forgets the tasks that wait for a node. */
+        DEPLOY,
         /** An operator restores the Raft state from a backup that was taken at the start of the simulation. */
         RESTORED,
         /** Docker has {@code live-restore} enabled, which prevents it from starting a Swarm node. */

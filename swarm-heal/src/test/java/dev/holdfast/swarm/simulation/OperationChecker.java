@@ -36,6 +36,7 @@ final class OperationChecker {
         FORCE("force"),
         RESTART("restart-docker"),
         START_SERVICE("start-service"),
+        REQUEUE("requeue"),
         START_CONTAINER("start-container"),
         RESET("reconnect"),
         REMOVE_LINK("remove-link"),
@@ -192,7 +193,7 @@ final class OperationChecker {
         boolean forced = journal.contains(Change.FORCE.action);
         boolean restarted = journal.contains(Change.RESTART.action);
         return switch (change) {
-            case FORCE, RESET, REMOVE_LINK, LEAVE, DEMOTE, REMOVE -> false;
+            case FORCE, RESET, REMOVE_LINK, LEAVE, DEMOTE, REMOVE, REQUEUE -> false;
             case DRAIN, PAUSE, SNAPSHOT, RESTART -> forced;
             case START_SERVICE -> forced || restarted;
             case START_CONTAINER -> restarted;

@@ -50,6 +50,9 @@ final class RaftBranch {
     /** Maps the ID of a new task to the ID of the old task that must end first. An election clears the map. */
     final Map<String, String> taskPredecessors = new HashMap<>();
 
+    /** The IDs of the pending tasks that the current leader has dropped from its queue. */
+    final Set<String> strandedTasks = new HashSet<>();
+
     /** The hosts that an operator has drained on this branch. */
     final Set<SimulatedHost> drainedByOperator = new HashSet<>();
 

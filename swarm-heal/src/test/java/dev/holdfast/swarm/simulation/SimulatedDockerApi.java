@@ -381,7 +381,8 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
                         /* sharedData= */ false,
-                        /* periodic= */ false));
+                        /* periodic= */ false,
+                        /* startFirst= */ false));
     }
 
     @Override
@@ -453,6 +454,15 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     /** Returns the service's constraints without Holdfast's pin, which is always the last constraint. */
     private static Stream<String> withoutPin(RaftStore.Service service) {
         return service.constraints().stream().limit(service.constraints().size() - (service.isPinned() ? 1 : 0));
+    }
+
+    @Override
+    public ApiReply<String> setRequeueConstraint(String serviceId, boolean present) {
+        // The constraint itself is left out, because every node meets it.
+        return commit(Change.REQUEUE, serviceId, store -> {
+            simulation.scheduler.replaceUnplacedTasks(docker.branch, store.service(serviceId));
+            return docker.branch.store;
+        });
     }
 
     @Override
@@ -696,6 +706,11 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
             docker.hasSnapshot = true;
             return store;
         });
+    }
+
+    @Override
+    public ApiReply<Map<String, Instant>> findSharedVolumes(Instant since) {
+        return new ApiReply.Ok<>(Map.of());
     }
 
     @Override

@@ -21,6 +21,15 @@ final class SimulatedOperator {
         }
     }
 
+    /** Runs {@code docker stack deploy} with an unchanged file. */
+    void deploy(SimulatedDocker docker) {
+        if (simulation.raft.canCommit(docker)) {
+            docker.branch.store.tasks().stream()
+                    .filter(task -> task.node().isEmpty())
+                    .forEach(task -> docker.branch.strandedTasks.add(task.id()));
+        }
+    }
+
     /** Runs {@code docker node update --availability drain} for a node that is connected to its leader. */
     void drain(SimulatedHost host) {
         RaftBranch branch = host.docker.branch;

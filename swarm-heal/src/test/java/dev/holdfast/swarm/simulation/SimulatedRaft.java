@@ -154,6 +154,7 @@ final class SimulatedRaft {
         branch.leader = leader;
         // A new leader does not know which replacement tasks were waiting for an old task to end.
         branch.taskPredecessors.clear();
+        branch.strandedTasks.clear();
         branch.electionEndsAt = OptionalLong.empty();
         branch.staleLeader = null;
         branch.lastQuorumAt = simulation.time.now();

@@ -164,7 +164,7 @@ final class SimulatedScheduler {
         List<RaftStore.Node> eligible = branch.store.nodes().stream()
                 .filter(node -> node.isReady() && !node.isDrained() && !node.isPaused() && service.allows(node))
                 .toList();
-        if (!eligible.isEmpty()) {
+        if (!eligible.isEmpty() && !branch.strandedTasks.contains(task.id())) {
             branch.store = branch.store.with(task.assignedTo(
                     eligible.get(simulation.random.nextInt(eligible.size())).id()));
         }
@@ -216,5 +216,14 @@ final class SimulatedScheduler {
                 .forEach(task -> latestBySlot.put(task.slot(), task));
         latestBySlot.values().forEach(task -> replace(branch, task));
         branch.store = branch.store.with(service, service.constraints(), service.labels());
+    }
+
+    /** Simulates an update that changes only the constraints. */
+    void replaceUnplacedTasks(RaftBranch branch, RaftStore.Service service) {
+        branch.store.tasks().stream()
+                .filter(task -> task.service() == service.number()
+                        && task.desired()
+                        && task.node().isEmpty())
+                .forEach(task -> replace(branch, task));
     }
 }

@@ -331,6 +331,7 @@ final class Simulation implements AutoCloseable {
             case STALE_LINK -> host(fault.host()).docker.staleLinks.put(++lastId, time.now());
             case GOSSIP_LOST -> host(fault.host()).docker.gossipLost = true;
             case MANUAL_REJOIN -> operator.rejoin(host(fault.host()).docker);
+            case DEPLOY -> operator.deploy(host(fault.host()).docker);
             case CONFIG -> operator.createConfig(host(fault.host()).docker);
             case MANUAL_FORCE -> operator.force(host(fault.host()).docker);
             case DRAIN -> operator.drain(host(fault.host()));

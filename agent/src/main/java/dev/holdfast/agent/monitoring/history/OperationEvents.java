@@ -164,6 +164,12 @@ final class OperationEvents {
             case Operation.StartService _ ->
                 Optional.of("starts the service "
                         + findService(subject, world).map(SwarmService::name).orElse(subject));
+            case Operation.Requeue requeue ->
+                Optional.of("has Swarm place "
+                                + findService(subject, world)
+                                        .map(SwarmService::name)
+                                        .orElse(subject) + " anew")
+                        .filter(_ -> requeue.add());
             case Operation.RemoveLink _ -> Optional.of("removes the link " + subject);
             case Operation.Reconnect _ -> Optional.of("resets its connection to " + subject);
             case Operation.Leave _ -> Optional.of("leaves the Swarm");

@@ -27,10 +27,12 @@ final class HealMeters extends SnapshotMeters<HealerStatus> {
     private static final Set<Action> SERVICE_REPAIRS = EnumSet.of(
             Action.RESTART_DOCKER,
             Action.DRAIN,
+            Action.PAUSE,
             Action.ACTIVATE,
             Action.STOP_CONTAINER,
             Action.START_CONTAINER,
             Action.START_SERVICE,
+            Action.REQUEUE,
             Action.RECONNECT,
             Action.REMOVE_LINK);
 

@@ -167,6 +167,8 @@ public final class ProblemTracker {
                         .isPresent();
         Duration usual = finding.isError() && !recovering ? ERROR_DELAY : LONG_DELAY;
         return switch (finding.code()) {
+            // The one has happened, and the other is of use only before the node returns.
+            case VOLUME_SHARED, RETURN_UNGUARDED -> Duration.ZERO;
             // Waiting can't cure these while the hosts are down.
             case SWARM_NO_LEADER, REPAIR_REFUSED ->
                 causeFires && (presence.missesMajority() || presence.missesAllManagers()) ? Duration.ZERO : usual;

@@ -97,7 +97,7 @@ final class Triage {
                 .toList();
         return switch (finding.code()) {
             case NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN -> planned.inMaintenance() || !silentNodes.isEmpty();
-            case NODE_DOWN, NETWORK_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST ->
+            case NODE_DOWN, NETWORK_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST, RETURN_UNGUARDED ->
                 silentNodes.contains(finding.subject());
             default -> false;
         };

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -244,7 +245,7 @@ class PeerCodecTest {
         Map<String, DataLocation> services = IntStream.range(0, AgentReport.Containers.MAX_SERVICES)
                 .mapToObj("%025d"::formatted)
                 .collect(Collectors.toMap(id -> id, _ -> DataLocation.SHARED));
-        var containers = new AgentReport.Containers(Optional.of(services.keySet()), Optional.of(services));
+        var containers = new AgentReport.Containers(Optional.of(services.keySet()), Optional.of(services), Set.of());
         var change = new DroppedChange(DroppedChange.Kind.SERVICE, name, DroppedChange.ChangeType.CREATED);
         var superseded = new ForceReport.Superseded(name, true, Optional.of(1000), Collections.nCopies(1000, change));
         var healing = new AgentReport.Healing(
@@ -252,7 +253,8 @@ class PeerCodecTest {
                 Optional.of(Action.FORCE),
                 Optional.of(Reason.AUTOLOCK),
                 Optional.of(new ForeignForce(name, 1)),
-                new ForceReport(Optional.of(1), /* recovering= */ false, Optional.of(superseded)));
+                new ForceReport(Optional.of(1), /* recovering= */ false, Optional.of(superseded)),
+                Set.of());
         return new AgentReport(
                 name, /* master= */ false, swarm, containers, healing, largestAddressReport(name, address));
     }

@@ -112,7 +112,9 @@ final class SampleMessages {
                 new StateVersion(/* epoch= */ 2, /* index= */ 34_567),
                 /* lastLogIndex= */ 34_570);
         var containers = new AgentReport.Containers(
-                Optional.of(Set.of("service-id")), Optional.of(Map.of("service-id", DataLocation.SHARED)));
+                Optional.of(Set.of("service-id")),
+                Optional.of(Map.of("service-id", DataLocation.SHARED)),
+                Set.of("service-id"));
         return new AgentReport("cube01", /* master= */ true, swarm, containers, healing(), addressReport());
     }
 
@@ -126,7 +128,8 @@ final class SampleMessages {
                 Optional.of(Reason.AUTOLOCK),
                 Optional.of(new ForeignForce("cube02", EPOCH_SECOND)),
                 new ForceReport(
-                        /* secondsSinceForce= */ Optional.of(60), /* recovering= */ true, Optional.of(superseded)));
+                        /* secondsSinceForce= */ Optional.of(60), /* recovering= */ true, Optional.of(superseded)),
+                Set.of("node-2"));
     }
 
     private static AddressReport addressReport() {

@@ -299,7 +299,7 @@ class AlertPolicyTest {
                 nodeDown("c"),
                 problem(FindingCode.NO_MANAGER_MAY_FAIL, "swarm"),
                 problem(FindingCode.DATA_PINNED, "db"),
-                problem(FindingCode.NODE_DRAINED, "c"));
+                problem(FindingCode.NODE_HELD_BACK, "c"));
 
         recoverAndAssertMessages(errorFrom("a", "c is down"), resolvedFrom("a"));
     }

@@ -72,6 +72,7 @@ public final class ScriptedSwarm {
         private boolean running = true;
         private boolean voter = true;
         private boolean drained;
+        private boolean paused;
         boolean drainedByUser;
         private boolean worker;
         private NodeState state = NodeState.READY;
@@ -104,19 +105,21 @@ public final class ScriptedSwarm {
                     Optional.of(new Endpoint(address, Endpoint.SWARM_PORT)),
                     Optional.of(isOnline() ? Reachability.REACHABLE : Reachability.UNREACHABLE),
                     equals(leader));
-            boolean labelled = drained && !drainedByUser;
+            boolean labelled = (drained || paused) && !drainedByUser;
             return new SwarmNode(
                     id(),
                     Optional.of(name),
                     worker ? NodeRole.WORKER : NodeRole.MANAGER,
-                    drained ? Availability.DRAIN : Availability.ACTIVE,
+                    drainedByUser ? Availability.DRAIN : Availability.ACTIVE,
                     state,
                     Optional.of(address),
                     version,
-                    labelled ? Set.of(SwarmNode.DRAINED) : Set.of(),
+                    Set.of(),
                     Optional.of(manager).filter(_ -> voter),
                     new SwarmNode.Traits(
-                            labelled ? Map.of("node.labels." + SwarmNode.DRAINED, "true") : Map.of(),
+                            labelled
+                                    ? Map.of("node.labels." + (drained ? SwarmNode.DRAINED : SwarmNode.PAUSED), "true")
+                                    : Map.of(),
                             Placements.Resources.ZERO));
         }
 
@@ -214,6 +217,7 @@ public final class ScriptedSwarm {
         private boolean mayRunOn(Node candidate) {
             return candidate.state == NodeState.READY
                     && !candidate.drained
+                    && !candidate.paused
                     && (constraints.isEmpty() || constraints.contains(SwarmService.constraintFor(candidate.name)));
         }
 
@@ -261,7 +265,8 @@ public final class ScriptedSwarm {
                             Placements.Resources.ZERO,
                             /* onePerNode= */ false,
                             /* sharedData= */ false,
-                            /* periodic= */ nightly));
+                            /* periodic= */ nightly,
+                            /* startFirst= */ false));
         }
     }
 
@@ -360,7 +365,11 @@ public final class ScriptedSwarm {
             }
             case Operation.RestartDocker _ -> self.setRunning(true);
             case Operation.Drain drain -> drain.nodeIds().forEach(id -> node(id).drained = true);
-            case Operation.Activate(String id) -> node(id).drained = false;
+            case Operation.Pause pause -> pause.nodeIds().forEach(id -> node(id).paused = true);
+            case Operation.Activate(String id) -> {
+                node(id).drained = node(id).drainedByUser;
+                node(id).paused = false;
+            }
             case Operation.Pin(var pins) ->
                 pins.forEach(
                         pin -> service(pin.service()).tiedTo(pin.host()).withLabel(SwarmService.PIN_LABEL, pin.host()));
@@ -476,6 +485,7 @@ public final class ScriptedSwarm {
                                 now.since(self.startedAt), version, Long.MAX_VALUE, false, Optional.empty(), List.of());
                     case Query.ListLocalAddresses _ -> Set.of(InetAddress.ofLiteral(self.address));
                     case Query.CheckStorage _ -> StorageStatus.HEALTHY;
+                    case Query.ListGossipPeers _ -> new ApiReply.Ok<>(Set.of());
                     case Query.CheckGossipPort _, Query.VerifyManagerCertificate _, Query.SyncJoinTokens _ -> true;
                     default -> null;
                 });

@@ -122,7 +122,8 @@ class OperationEventsTest {
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
                         /* sharedData= */ false,
-                        /* periodic= */ false));
+                        /* periodic= */ false,
+                        /* startFirst= */ false));
         return new TaskMap.Service(
                 spec,
                 /* runningOn= */ Set.of(),

@@ -96,7 +96,8 @@ class WhatIfTest {
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
                         /* sharedData= */ false,
-                        /* periodic= */ false));
+                        /* periodic= */ false,
+                        /* startFirst= */ false));
     }
 
     /** Returns the forecast, as JSON, for the loss of the given hosts, networks or witnesses, separated by spaces. */

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * systemd.
  */
 @Timeout(60)
-@Tag("e2e") // Needs Perl.
+@Tag("built") // Needs Perl.
 class SystemdNotifierTest {
     private static final long PID = 4711;
     private static final Pattern RELOADING = Pattern.compile("RELOADING=1\\|MONOTONIC_USEC=(\\d+)");

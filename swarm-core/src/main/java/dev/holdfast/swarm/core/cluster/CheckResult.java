@@ -35,7 +35,9 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
         /** Whether the packets of the overlay networks get through between two nodes. */
         PACKETS,
         /** Whether a local container is unpaused and attached to its networks. */
-        CONTAINER
+        CONTAINER,
+        /** The name of a service leads to its tasks. */
+        SERVICE_NAME,
     }
 
     /** The outcome of a check. */

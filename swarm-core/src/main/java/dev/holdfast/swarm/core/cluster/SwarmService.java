@@ -45,6 +45,9 @@ public record SwarmService(
     /** The label with which {@code holdfast pin} marks a stack's service. Its value is the added constraint. */
     public static final String UNSAVED_LABEL = "holdfast.add-to-stack-file";
 
+    /** A constraint that every node meets. Holdfast adds it for some seconds, so that Swarm replaces pending tasks. */
+    public static final String REQUEUE_CONSTRAINT = "node.id!=holdfast-requeue";
+
     /** The label that {@link #isMovable} reads. */
     public static final String DATA_LABEL = "holdfast.data";
     /** The label that {@link #isEssential} reads. */
@@ -77,6 +80,7 @@ public record SwarmService(
      * @param onePerNode whether a node runs at most one replica, and every replica would mount the same data there
      * @param sharedData whether the service has data, and all of it is on shared storage as seen from this host
      * @param periodic whether the restart delay is so long that the service must be a periodic job
+     * @param startFirst whether each update starts the new task beside the old one, as the operator has chosen
      */
     public record Template(
             List<String> constraints,
@@ -84,7 +88,8 @@ public record SwarmService(
             Placements.Resources reserved,
             boolean onePerNode,
             boolean sharedData,
-            boolean periodic) {}
+            boolean periodic,
+            boolean startFirst) {}
 
     /**
      * A port that is published to clients outside the Swarm.

@@ -84,6 +84,11 @@ public record SwarmTask(
         return desiredState == TaskState.RUNNING && state == TaskState.RUNNING;
     }
 
+    /** Returns whether a node has been given the task, and has not reported its end. */
+    public boolean mayRun() {
+        return state.compareTo(TaskState.ASSIGNED) >= 0 && state.compareTo(TaskState.RUNNING) <= 0;
+    }
+
     /** Returns whether the task failed because a restart of Docker removed its container. */
     public boolean hasLostContainer() {
         return state == TaskState.FAILED

@@ -14,6 +14,6 @@ public record Workload(List<SwarmService> services, List<SwarmTask> tasks, boole
         return services.stream()
                         .flatMap(service -> service.ports().stream())
                         .anyMatch(SwarmService.PublishedPort::ingress)
-                || tasks.stream().anyMatch(task -> task.isRunning() && task.onOverlay());
+                || tasks.stream().anyMatch(task -> task.isWanted() && task.onOverlay());
     }
 }

@@ -60,7 +60,7 @@ public final class DataSafety {
 
         if (!world.hasLeader()) {
             // Pins need a leader. A force is covered by checkForce, a stuck node runs no tasks, and a worker restarts
-            // Docker only after a manager has drained it.
+            // Docker only after a manager has stopped its tasks.
             return Optional.empty();
         }
         if (world.workload().isEmpty()) {

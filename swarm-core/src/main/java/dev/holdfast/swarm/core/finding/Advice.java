@@ -68,6 +68,10 @@ public final class Advice {
             case SERVICE_UNREACHED, PORTS_UNREACHABLE ->
                 "Check that the service listens on its port, and that no firewall blocks it.";
             case DATA_PINNED -> "Nothing: this ends by itself.";
+            case RETURN_UNGUARDED ->
+                "Pause that node before it returns, and make it active once its old tasks have ended.";
+            case VOLUME_SHARED ->
+                "Check that service's log and its latest writes. If they are damaged, restore a backup.";
             case WAITS_FOR_HOST -> "Switch on the host that has the data.";
             case DATA_NOT_PINNED ->
                 "Run sudo holdfast pin --all on a manager, and decide about those that it leaves out.";

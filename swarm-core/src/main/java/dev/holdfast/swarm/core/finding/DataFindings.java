@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -11,8 +12,12 @@ import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.data.DataRisk;
 import dev.holdfast.swarm.core.data.PinCandidate;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.recovery.PauseNodeRule;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.core.world.Query;
@@ -20,6 +25,7 @@ import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,7 +77,9 @@ public final class DataFindings {
             return List.of();
         }
         List<Finding> findings = new ArrayList<>(PlacementFindings.of(world, taskMap));
-        findings.addAll(checkDrainedNodes(world, taskMap));
+        findings.addAll(checkCordonedNodes(world, taskMap));
+        findings.addAll(checkUnguardedNodes(world, taskMap));
+        findings.addAll(checkSharedVolumes(world, taskMap));
         checkUnpinnedServices(world, taskMap).ifPresent(findings::add);
         checkStackFiles(taskMap).ifPresent(findings::add);
         Map<FindingCode, List<Finding>> byCode =
@@ -79,17 +87,63 @@ public final class DataFindings {
         return byCode.values().stream().flatMap(DataFindings::truncate).toList();
     }
 
-    private static List<Finding> checkDrainedNodes(World world, TaskMap taskMap) {
+    private static List<Finding> checkSharedVolumes(World world, TaskMap taskMap) {
+        Map<String, Set<String>> servicesByNode = new HashMap<>();
+        world.peers().all().stream()
+                .map(KnownPeers.Peer::report)
+                .forEach(report -> report.nodeId()
+                        .flatMap(world::node)
+                        .ifPresent(node -> servicesByNode.put(
+                                node.id(), report.containers().sharedVolumes())));
+        world.nodeId()
+                .ifPresent(id -> servicesByNode.put(id, world.sharedVolumes().keySet()));
+        List<Finding> findings = new ArrayList<>();
+        for (TaskMap.Service service : taskMap.services()) {
+            SwarmService spec = service.spec();
+            List<String> hosts = servicesByNode.entrySet().stream()
+                    .filter(node -> node.getValue().contains(spec.id()))
+                    .map(node -> taskMap.hostOf(node.getKey()))
+                    .sorted()
+                    .toList();
+            if (!hosts.isEmpty() && spec.localData() && !spec.template().startFirst()) {
+                findings.add(new Finding(
+                        FindingCode.VOLUME_SHARED,
+                        spec.name(),
+                        "Two tasks of " + spec.name() + " have shared a volume",
+                        "On " + Excerpt.join(", ", hosts)
+                                + ", the new one started before the old one had ended. That can damage the data.",
+                        Advice.remedy(FindingCode.VOLUME_SHARED)));
+            }
+        }
+        return findings;
+    }
+
+    private static List<Finding> checkUnguardedNodes(World world, TaskMap taskMap) {
         return world.nodes().stream()
-                .filter(SwarmNode::isDrainedByHoldfast)
+                .filter(node -> Gate.isObserveOnly(Action.FORCE, world) && node.state() == NodeState.DOWN)
+                .filter(node -> PauseNodeRule.isUnguarded(node, world))
+                .map(node -> new Finding(
+                        FindingCode.RETURN_UNGUARDED,
+                        taskMap.hostOf(node.id()),
+                        "When " + node.name() + " returns, two tasks may share a volume",
+                        "These may still run there: " + Excerpt.join(", ", PauseNodeRule.findWriters(node, world))
+                                + ". Under the policy observe, Holdfast does not hold the node back.",
+                        "docker node update --availability pause " + taskMap.hostOf(node.id())
+                                + "   # and active again, once its old tasks have ended"))
+                .toList();
+    }
+
+    private static List<Finding> checkCordonedNodes(World world, TaskMap taskMap) {
+        return world.nodes().stream()
+                .filter(SwarmNode::isCordoned)
                 // Skip the stale entry of a host that has rejoined under a new node ID.
                 .filter(node -> node.isReady()
                         || PlacementFindings.findLiveNode(taskMap.hostOf(node.id()), taskMap)
                                 .isEmpty())
                 .map(node -> new Finding(
-                        FindingCode.NODE_DRAINED,
+                        FindingCode.NODE_HELD_BACK,
                         node.name(),
-                        "Holdfast has drained " + node.name(),
+                        "Holdfast has " + (node.isDrainedByHoldfast() ? "drained " : "paused ") + node.name(),
                         "That lasts until its old tasks have ended, so that no volume gets two writers.",
                         List.of()))
                 .toList();

@@ -114,7 +114,11 @@ public enum FindingCode implements LabelledEnum {
     /** Holdfast keeps a service on the host with its data, until a repair is over. */
     DATA_PINNED(Severity.NOTE),
     /** Holdfast keeps new tasks from a node, until its old ones have ended. */
-    NODE_DRAINED(Severity.NOTE),
+    NODE_HELD_BACK(Severity.NOTE),
+    /** A node with local data is away, and the policy {@code observe} keeps Holdfast from pausing it. */
+    RETURN_UNGUARDED(Severity.WARNING),
+    /** Within the last hour, a task has started beside its predecessor, on the same data. */
+    VOLUME_SHARED(Severity.ERROR),
     /** A service does not run, because the host with its data is away. */
     WAITS_FOR_HOST(Severity.ERROR),
     /** A service was moved away from its data. */

@@ -31,7 +31,7 @@ final class PlacementFindings {
         // A new leader lists healthy nodes as "unknown" for some seconds, so these nodes count as available.
         // So does one that is back, because Holdfast ends its own drain or pause.
         List<String> availableHosts = world.nodes().stream()
-                .filter(node -> (node.isUnknown() && !isLostInHeal(node, world))
+                .filter(node -> (node.isUnknown() && !isAbsent(node, world))
                         || (node.isReady() && (node.isActive() || node.isCordoned())))
                 .map(node -> taskMap.hostOf(node.id()))
                 .toList();
@@ -57,7 +57,7 @@ final class PlacementFindings {
         return findings;
     }
 
-    private static boolean isLostInHeal(SwarmNode node, World world) {
+    private static boolean isAbsent(SwarmNode node, World world) {
         return node.isCordoned() && Measurements.agentOn(node.id(), world).isEmpty();
     }
 
@@ -75,8 +75,7 @@ final class PlacementFindings {
                 spec.name(),
                 "Holdfast has pinned " + spec.name() + " to " + spec.labels().get(SwarmService.PIN_LABEL),
                 "That keeps it with its data until the repair is over, and costs its docker service rollback. A docker stack deploy removes the pin too early.",
-                List.of("docker service update --force " + spec.name()
-                        + "   # only if it stays Pending although its host is back"));
+                List.of());
     }
 
     /** Returns whether the service is stopped because it is constrained to one data host, which accepts no tasks. */

@@ -23,7 +23,7 @@ import static dev.holdfast.swarm.core.finding.FindingCode.LARGE_PACKETS_LOST;
 import static dev.holdfast.swarm.core.finding.FindingCode.NETWORK_BROKEN;
 import static dev.holdfast.swarm.core.finding.FindingCode.NOBODY_TAKES_OVER;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
-import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DRAINED;
+import static dev.holdfast.swarm.core.finding.FindingCode.NODE_HELD_BACK;
 import static dev.holdfast.swarm.core.finding.FindingCode.NO_MANAGER_MAY_FAIL;
 import static dev.holdfast.swarm.core.finding.FindingCode.OVERLAY_PACKETS_LOST;
 import static dev.holdfast.swarm.core.finding.FindingCode.PORTS_UNREACHABLE;
@@ -121,13 +121,13 @@ public final class RootCauses {
                     Set.of(HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NODE_UNHEALTHY), Match.ON_WHOLE_SWARM, SWARM_NO_LEADER),
             new Link(Set.of(SWARM_NO_LEADER), Match.WHOLE_SWARM, SWARM_NO_LEADER),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, NODE_DOWN, NETWORK_BROKEN),
-            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, HEALING_BLOCKED, WAITS_FOR_HOST, DATA_PINNED, NODE_DRAINED),
+            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, HEALING_BLOCKED, WAITS_FOR_HOST, DATA_PINNED, NODE_HELD_BACK),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, LOST_NODE_SYMPTOMS),
             new Link(Set.of(TWO_LEADERS), Match.ALWAYS, FORCED_BY_OTHERS, CHANGES_MAY_BE_DROPPED),
             new Link(Set.of(WAITS_FOR_HOST), Match.SAME_SUBJECT, SERVICES_DEGRADED),
-            new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, NODE_DRAINED),
+            new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, NODE_HELD_BACK),
             new Link(Set.of(NODE_DOWN), Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED),
-            new Link(HOST_FAILURES, Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED, NODE_DRAINED),
+            new Link(HOST_FAILURES, Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED, NODE_HELD_BACK),
             new Link(Set.of(NODE_DOWN), Match.ALWAYS, LOST_NODE_SYMPTOMS),
             new Link(HOST_FAILURES, Match.ALWAYS, NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN),
             // A manual --force-new-cluster is listed under the damage that it has done.

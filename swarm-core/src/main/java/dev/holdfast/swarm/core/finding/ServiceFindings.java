@@ -4,6 +4,8 @@ import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.recovery.NodeReturn;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
@@ -89,7 +91,10 @@ public final class ServiceFindings {
                                 name,
                                 name + (hasRunningTask(name, world) ? " has lost tasks" : " does not run"),
                                 detail,
-                                "docker service ps --no-trunc " + name);
+                                (isStranded(name, world)
+                                                ? "docker service update --force "
+                                                : "docker service ps --no-trunc ")
+                                        + name);
         };
     }
 
@@ -106,6 +111,10 @@ public final class ServiceFindings {
                         == world.nodes().stream().filter(SwarmNode::isReady).count();
         String where = everywhere ? " on every host" : " on " + Excerpt.join(", ", hosts);
         String title = hosts.isEmpty() ? name + " can't be reached" : "Connections to " + name + " fail" + where;
+        if (faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.SERVICE_NAME)) {
+            return new Finding(
+                    FindingCode.SERVICE_UNREACHED, name, title, detail, "docker service update --force " + name);
+        }
         if (faults.stream().noneMatch(fault -> fault.kind() == CheckResult.Kind.FORWARDING)) {
             return new Finding(
                     FindingCode.SERVICE_UNREACHED, name, title, detail, "sudo docker ps --all --filter name=" + name);
@@ -114,6 +123,14 @@ public final class ServiceFindings {
                 sudo sysctl net.ipv4.ip_forward   # there: it must be 1
                 sudo nsenter --net=/run/docker/netns/ingress_sbox sysctl net.ipv4.ip_forward   # must be 1 too, for a port in the mesh
                 sudo iptables -S DOCKER-USER; sudo nft list ruleset   # no rule may drop forwarded packets""");
+    }
+
+    private static boolean isStranded(String name, World world) {
+        return world.workload().stream()
+                .anyMatch(workload -> workload.services().stream()
+                        .filter(service -> service.name().equals(name))
+                        .anyMatch(service -> NodeReturn.isStranded(
+                                service, SwarmTask.byService(workload.tasks()).apply(service), world)));
     }
 
     private static boolean hasRunningTask(String name, World world) {
@@ -144,7 +161,7 @@ public final class ServiceFindings {
             case NETWORK, OVERLAY -> new Key(FindingCode.NETWORK_BROKEN, host);
             case RULES -> new Key(FindingCode.DOCKER_RULES_MISSING, host);
             case PACKETS -> new Key(FindingCode.OVERLAY_PACKETS_LOST, host);
-            case PORT, FORWARDING, CONTAINER -> new Key(FindingCode.SERVICE_UNREACHED, service);
+            case PORT, FORWARDING, CONTAINER, SERVICE_NAME -> new Key(FindingCode.SERVICE_UNREACHED, service);
         };
     }
 }

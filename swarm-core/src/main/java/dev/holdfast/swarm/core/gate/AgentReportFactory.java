@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.force.HealBlockers;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.recovery.NodeReturn;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Query;
@@ -76,7 +77,8 @@ public final class AgentReportFactory {
                 .isPresent();
         return new AgentReport.Containers(
                 listsServices ? containers.map(TaskContainer::serviceIds) : Optional.empty(),
-                containers.map(TaskContainer::dataByService));
+                containers.map(TaskContainer::dataByService),
+                world.sharedVolumes().keySet());
     }
 
     private static AgentReport.Healing healing(World world) {
@@ -87,7 +89,8 @@ public final class AgentReportFactory {
                 world.persistentState().foreignForce(),
                 world.persistentState()
                         .lostManagers()
-                        .forceReport(world, Recovery.of(world).isPresent()));
+                        .forceReport(world, Recovery.of(world).isPresent()),
+                NodeReturn.awaitingGossip(world));
     }
 
     /** Returns the last snapshot unless it is stale, as it is while Docker hangs. */

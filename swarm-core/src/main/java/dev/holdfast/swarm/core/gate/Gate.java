@@ -176,13 +176,15 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         return stale;
     }
 
-    /**
-     * A Docker restart normally continues this host's own heal. After another host's heal it starts a new procedure,
-     * so the policy applies to it as it does to forcing a new cluster. The same holds for starting a container after a boot.
-     */
+    /** Some actions continue this host's own heal, but begin a procedure if they have one of these reasons. */
     private static boolean isObserveOnly(Plan.Act proposal, World world) {
-        boolean beginsProcedure =
-                proposal.reason() == Reason.OVERLAY_SPLIT || proposal.reason() == Reason.STARTED_TOO_EARLY;
+        boolean beginsProcedure = Set.of(
+                        Reason.OVERLAY_SPLIT,
+                        Reason.STARTED_TOO_EARLY,
+                        Reason.NODE_ABSENT,
+                        Reason.TASK_STRANDED,
+                        Reason.NAME_LOST)
+                .contains(proposal.reason());
         return isObserveOnly(beginsProcedure ? Action.FORCE : proposal.action(), world);
     }
 

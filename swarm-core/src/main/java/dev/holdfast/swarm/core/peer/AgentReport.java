@@ -60,20 +60,27 @@ public record AgentReport(
     }
 
     /**
-     * The task containers on the agent's host. Both components are limited, so that a report fits into one message.
+     * The task containers on the agent's host. The components are limited, so that a report fits into one message.
      *
      * @param runningServices the ids of the services that have a container on the host; not reported by a manager
      *     that sees a leader and that Holdfast has not drained, or if there are too many
      * @param dataLocations where the containers store their data, by service id, if that is known
+     * @param sharedVolumes the ids of the services of which a task has recently started beside its predecessor
      */
-    public record Containers(Optional<Set<String>> runningServices, Optional<Map<String, DataLocation>> dataLocations) {
-        public static final Containers EMPTY = new Containers(Optional.empty(), Optional.empty());
+    public record Containers(
+            Optional<Set<String>> runningServices,
+            Optional<Map<String, DataLocation>> dataLocations,
+            Set<String> sharedVolumes) {
+        public static final Containers EMPTY = new Containers(Optional.empty(), Optional.empty(), Set.of());
         public static final int MAX_SERVICES = 200;
         private static final int MAX_DATA_LOCATIONS = 60;
+        private static final int MAX_SHARED_VOLUMES = 20;
 
         public Containers {
             runningServices = runningServices.filter(ids -> ids.size() <= MAX_SERVICES);
             dataLocations = dataLocations.map(Containers::truncate);
+            sharedVolumes =
+                    sharedVolumes.stream().sorted().limit(MAX_SHARED_VOLUMES).collect(Collectors.toSet());
         }
 
         /** Limits the number of entries, dropping shared data before local data. */
@@ -103,19 +110,22 @@ public record AgentReport(
      * @param blocker the reason, if any, why the agent could not heal now
      * @param foreignForce the last known force that no agent made
      * @param forces the agent's own last force, and any force that superseded its Raft state
+     * @param awaitingGossip the ids of the nodes that this manager holds back until they are in its gossip
      */
     public record Healing(
             boolean observeOnly,
             Optional<Action> intent,
             Optional<Reason> blocker,
             Optional<ForeignForce> foreignForce,
-            ForceReport forces) {
+            ForceReport forces,
+            Set<String> awaitingGossip) {
         public static final Healing INITIAL = new Healing(
                 /* observeOnly= */ false,
                 /* intent= */ Optional.empty(),
                 /* blocker= */ Optional.empty(),
                 /* foreignForce= */ Optional.empty(),
-                ForceReport.EMPTY);
+                ForceReport.EMPTY,
+                /* awaitingGossip= */ Set.of());
     }
 
     /** Returns the stand-in for a report that can't be decoded. It tells only that the agent is alive. */
@@ -125,7 +135,8 @@ public record AgentReport(
                 /* intent= */ Optional.empty(),
                 Optional.of(Reason.AGENT_NOT_UNDERSTOOD),
                 /* foreignForce= */ Optional.empty(),
-                ForceReport.EMPTY);
+                ForceReport.EMPTY,
+                /* awaitingGossip= */ Set.of());
         return new AgentReport(
                 agent, /* master= */ false, SwarmStatus.INITIAL, Containers.EMPTY, blocked, AddressReport.EMPTY);
     }

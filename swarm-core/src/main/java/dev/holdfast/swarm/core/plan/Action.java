@@ -28,14 +28,14 @@ public enum Action implements LabelledEnum {
     /** Makes this node the only manager, after the quorum is lost. */
     FORCE(Operation.Force.class, Scope.CLUSTER, new Limit(30, Duration.ZERO), Step.BEGINS, Risk.STOPS_TASKS),
 
-    // After a force.
+    // After a force, and when a node returns.
     /** Drains the lost nodes, and a node whose Docker is about to restart. */
     DRAIN(Operation.Drain.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES, Risk.STOPS_TASKS),
-    /** Pauses the other surviving nodes that run services with data. Their tasks keep running. */
+    /** Pauses a node with local data while it is away, or during a heal. Its tasks keep running. */
     PAUSE(Operation.Pause.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
     /** Sets the Swarm's snapshot interval to 1 and back. The snapshot saves an election after the restart. */
     SNAPSHOT(Operation.Snapshot.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
-    /** Restarts Docker on the host that has forced, and on a node that the force has cut off. */
+    /** Restarts Docker on the host that has forced, and on a node that is cut off from the overlay networks. */
     RESTART_DOCKER(
             Operation.RestartDocker.class,
             Scope.CLUSTER,
@@ -49,11 +49,18 @@ public enum Action implements LabelledEnum {
     START_CONTAINER(Operation.StartContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
     /** Stops a stopped container that the restart has started, or a task that has outlived a leave. */
     STOP_CONTAINER(Operation.StopContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
-    /** Starts a service that healing has stopped, if Swarm does not. */
+    /** Starts a service that healing has stopped, if Swarm does not, or whose name a restart of Docker has lost. */
     START_SERVICE(
             Operation.StartService.class,
             Scope.DOCKER,
             new Limit(6, Duration.ofSeconds(10)),
+            Step.CONTINUES,
+            Risk.STARTS_TASKS),
+    /** Adds a constraint that every node meets, and removes it. Swarm then places the tasks that it left pending. */
+    REQUEUE(
+            Operation.Requeue.class,
+            Scope.DOCKER,
+            new Limit(60, Duration.ofSeconds(2)),
             Step.CONTINUES,
             Risk.STARTS_TASKS),
 

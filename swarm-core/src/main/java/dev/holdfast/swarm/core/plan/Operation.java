@@ -109,6 +109,9 @@ public sealed interface Operation {
     /** Replaces the tasks of a service. The subject is the service id. */
     record StartService(String subject) implements Operation {}
 
+    /** Adds or removes the constraint that makes Swarm replace pending tasks. The subject is the service id. */
+    record Requeue(String subject, boolean add) implements Operation {}
+
     // Repairs in the kernel.
 
     /** Deletes the network link with the given interface index. The subject is the link's name. */

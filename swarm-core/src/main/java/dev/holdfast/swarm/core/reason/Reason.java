@@ -127,15 +127,18 @@ public enum Reason implements LabelledEnum {
     // Recovery of services and networks after a force.
 
     RECOVERING("after a force, Docker must restart before its networks work again"),
-    OVERLAY_SPLIT("a force has cut a node off from the overlay networks, until its Docker restarts"),
+    OVERLAY_SPLIT("a node is cut off from the overlay networks, until its Docker restarts"),
     STOPPED_BY_FORCE("healing stopped a service, and its restart policy does not start it again"),
+    NAME_LOST("since a restart of Docker, the name of a service leads to none of its tasks"),
+    TASK_STRANDED("Swarm has left a task pending, although its node is back"),
+    TASKS_REQUEUED("the constraint that made Swarm place a pending task is no longer needed"),
     /** A standalone container is restored to the state that it had before Docker restarted. */
     CHANGED_BY_RESTART("the restart of Docker has stopped or started a container"),
     STARTED_TOO_EARLY("Docker tried to start a container before its overlay network was available"),
     CONNECTION_STALLED("a manager is reachable again, but Docker still waits on its old connection"),
     STALE_VXLAN("Docker left a VXLAN link behind, so no task here can join that overlay network"),
 
-    CANNOT_RESTART("Docker needs a restart after the force, and Holdfast can't do it; run systemctl restart docker"),
+    CANNOT_RESTART("Docker needs a restart, and Holdfast can't do it; run systemctl restart docker"),
     RESULT_UNKNOWN(
             "the agent stopped in the middle of a heal, and can't tell whether Docker still needs its restart; to be safe, run systemctl restart docker"),
 
@@ -201,9 +204,10 @@ public enum Reason implements LabelledEnum {
 
     /** Services need a pin. Adding it is a service update, so it replaces the spec that a rollback restores. */
     KEEP_WITH_DATA("Swarm could start these services without their data; a pin costs their docker service rollback"),
-    /** A node is being drained, and the next step waits until its tasks have stopped. */
+    NODE_ABSENT("that node is away, and at its return Swarm could start new tasks beside the old ones"),
+    /** A node is drained or paused, and the next step waits until its tasks have stopped. */
     OLD_TASKS_RUN("old tasks may still write on that node, and new ones would share their volumes"),
-    /** The wait for a drained node's tasks is over, so the node is made active again. */
+    /** The wait for a node's old tasks is over, so the node is made active again. */
     OLD_TASKS_ENDED("the old tasks of that node have ended, so it may take new ones"),
     /** Pins that another host added are removed. */
     PIN_LEFT_OVER("these services run with their data again, and still have the pins of another host"),

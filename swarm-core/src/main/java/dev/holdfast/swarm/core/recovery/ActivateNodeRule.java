@@ -4,35 +4,34 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
-import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.NodeTimers;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Rule;
+import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /**
- * Makes a node active again that Holdfast drained or paused during the {@link Recovery} from a force. Once the node is
- * ready, the rule waits for two things, each with a timeout: a planned restart of Docker on the node, and the end of
- * the node's old tasks.
- *
- * <p>A host that was only cut off from the network still runs its old tasks. A new task would share their
- * volumes, and their shutdown would remove the new task's overlay network. Every manager applies this rule,
- * because the host that drained the node may be gone.
+ * Makes a node active again that Holdfast has paused or drained. Once the node is ready, the rule waits, each time
+ * with a timeout, for a restart of its Docker that is due, and for the end of its old tasks. A new task would share
+ * their volumes, and their shutdown would remove its overlay network.
  */
 public final class ActivateNodeRule implements Rule {
 
@@ -44,7 +43,7 @@ public final class ActivateNodeRule implements Rule {
         }
         Plan planWithoutAction = Plan.nothingToDo();
         List<Plan.Act> actions = new ArrayList<>();
-        for (SwarmNode node : readyCordonedNodes(world)) {
+        for (SwarmNode node : NodeReturn.heldBack(world)) {
             Optional<Plan> wait = findReasonToWait(node, workload, world);
             if (wait.isPresent()) {
                 planWithoutAction = wait.get();
@@ -52,113 +51,128 @@ public final class ActivateNodeRule implements Rule {
                 actions.add(new Plan.Act(new Operation.Activate(node.id()), Reason.OLD_TASKS_ENDED, node.name()));
             }
         }
-        // This host's own drains come first, because they have no grace period.
-        actions.sort(Comparator.comparing(action -> gracePeriod(action, world)));
         return actions.isEmpty() ? planWithoutAction : Rule.firstWithinLimit(actions, world);
     }
 
     private static Optional<Plan> findReasonToWait(SwarmNode node, Workload workload, World world) {
-        Timestamp readySince = world.transientState().nodeTimers().healthSince(node);
-        Timestamp drainedAt = Recovery.findOwnDrainTime(node.id(), world).orElse(readySince);
-        Timestamp waitingSince = Timestamp.later(readySince, drainedAt);
-
-        Timestamp restartDeadline = waitingSince.plus(Timing.STEP);
-        if (awaitsRestart(node, world) && world.now().isBefore(restartDeadline)) {
-            return Optional.of(new Plan.Wait(Reason.RECOVERING, node.name(), restartDeadline));
-        }
-
-        Timestamp tasksDeadline = waitingSince.plus(oldTasksTimeout(node, workload, world));
-        if (!world.isOwnNode(node.id())) {
-            // A newly started agent has not yet received the task list from the node's own agent.
-            Timestamp reportsDueAt = world.transientState().startedAt().plus(SwarmSnapshot.MAX_AGE);
-            tasksDeadline = Timestamp.later(tasksDeadline, reportsDueAt);
-        }
-        if (world.now().isBefore(tasksDeadline)) {
-            return Optional.of(new Plan.Wait(Reason.OLD_TASKS_RUN, node.name(), tasksDeadline));
-        }
-        return Optional.empty();
+        Timestamp since = NodeReturn.unchangedSince(node, world);
+        BiFunction<Reason, Duration, Plan.Wait> wait =
+                (reason, limit) -> new Plan.Wait(reason, node.name(), since.plus(limit));
+        return Stream.of(
+                        wait.apply(Reason.RECOVERING, awaitsHeal(node, world) ? Timing.STEP : Duration.ZERO),
+                        wait.apply(Reason.OLD_TASKS_RUN, oldTasksTimeout(node, workload, world)),
+                        wait.apply(Reason.OVERLAY_SPLIT, awaitsRestart(node, world) ? Timing.STEP : Duration.ZERO),
+                        wait.apply(Reason.NODE_ABSENT, heartbeatTimeout(node, world)))
+                .filter(each -> world.now().isBefore(each.until()))
+                .findFirst()
+                .map(Plan.class::cast);
     }
 
-    private static List<SwarmNode> readyCordonedNodes(World world) {
-        return world.nodes().stream()
-                .filter(node -> node.isCordoned() && node.isReady())
-                .toList();
+    /** Returns whether the node was drained or paused for the restart of Docker on this host, which is still to come. */
+    private static boolean awaitsHeal(SwarmNode node, World world) {
+        return Recovery.of(world)
+                .filter(recovery -> world.isOwnNode(node.id())
+                        ? node.isDrainedByHoldfast() && recovery.phase() != Recovery.Phase.ACTIVATE
+                        : !node.isDrainedByHoldfast() && Recovery.isInProgress(world))
+                .isPresent();
     }
 
-    /** Returns whether the node was drained or paused for a restart of Docker that has not happened yet. */
+    /** Only the node's own agent can restart its Docker. In a container, that agent is away during the restart. */
     private static boolean awaitsRestart(SwarmNode node, World world) {
-        if (!node.isDrainedByHoldfast()) {
-            return Recovery.isInProgress(world);
-        }
-        if (!world.isOwnNode(node.id())) {
-            return DrainRequests.awaitsRestart(node, world);
-        }
-        return Recovery.of(world).stream().anyMatch(recovery -> recovery.phase() != Recovery.Phase.ACTIVATE);
+        boolean hasAgent = findReport(node, world)
+                        .filter(report -> !report.healing().observeOnly())
+                        .isPresent()
+                || NodeReturn.findAgent(node, world)
+                        .flatMap(agent -> agent.report().healing().intent())
+                        .equals(Optional.of(Action.RESTART_DOCKER));
+        return hasAgent && NodeReturn.awaitingGossip(world).contains(node.id());
     }
 
-    /** Returns whether tasks still run on a drained node, or its agent has yet to report whether they do. */
+    /** A node that was paused while it was listed as ready may have missed its heartbeats already. */
+    private static Duration heartbeatTimeout(SwarmNode node, World world) {
+        NodeTimers timers = world.transientState().nodeTimers();
+        if (node.isDrained() || PauseNodeRule.findWriters(node, world).isEmpty()) {
+            return Duration.ZERO;
+        }
+        if (NodeReturn.hasJustFallenSilent(node, world)) {
+            return Timing.WRITER_STOP;
+        }
+        return timers.stateSince(node).isBefore(timers.unchangedSince(node)) ? Timing.HEARTBEAT_TIMEOUT : Duration.ZERO;
+    }
+
+    /** Returns whether old tasks still run on the node, or its agent has yet to report whether they do. */
     static boolean mayRunOldTasks(SwarmNode node, Workload workload, World world) {
         // An agent lists its tasks only after it has noticed that its old leader is gone, and not while Docker hangs.
-        boolean taskListPending = reportsFrom(node, world).stream()
-                .filter(report -> report.containers().runningServices().isEmpty())
-                .anyMatch(report ->
-                        !report.swarm().leaderId().equals(world.docker().lastLeaderId()));
-        return taskListPending || !findRunningServices(node, workload, world).isEmpty();
+        boolean taskListPending = findReport(node, world)
+                .filter(report -> node.isDrained()
+                        && report.containers().runningServices().isEmpty())
+                .filter(report ->
+                        !report.swarm().leaderId().equals(world.docker().lastLeaderId()))
+                .isPresent();
+        return taskListPending || !findOldServices(node, workload, world).isEmpty();
     }
 
-    private static Set<String> findRunningServices(SwarmNode node, Workload workload, World world) {
-        Set<String> serviceIds = workload.tasks().stream()
-                .filter(task -> task.isOn(node.id()) && (node.isDrained() || !task.isWanted()))
-                .filter(task -> task.state() == TaskState.RUNNING || task.state() == TaskState.STARTING)
-                .map(SwarmTask::serviceId)
-                .collect(Collectors.toCollection(HashSet::new));
-        // The leader does not know the tasks that a leader on the other side of a partition started on the node. Only
-        // the node's agent reports those.
-        for (AgentReport report : reportsFrom(node, world)) {
-            report.containers().runningServices().ifPresent(serviceIds::addAll);
-        }
-        if (world.isOwnNode(node.id())
-                && node.isDrained()
-                && Recovery.findOwnDrainTime(node.id(), world).isEmpty()) {
-            serviceIds.addAll(TaskContainer.serviceIds(world.containers()));
-        }
+    private static Set<String> findOldServices(SwarmNode node, Workload workload, World world) {
+        // Only the node's agent knows the tasks of an overruled leader, and those that Swarm has forgotten after a day.
+        Set<String> serviceIds = new HashSet<>(findLocalServices(node, world).orElse(Set.of()));
+        NodeReturn.keptTasks(node, workload).map(SwarmTask::serviceId).forEach(serviceIds::remove);
+        workload.tasks().stream()
+                .filter(task -> task.isOn(node.id()) && task.mayRun() && (node.isDrained() || !task.isWanted()))
+                .forEach(task -> serviceIds.add(task.serviceId()));
         return serviceIds;
     }
 
-    private static List<AgentReport> reportsFrom(SwarmNode node, World world) {
-        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                // An agent also lists the tasks that a paused node is meant to keep.
-                .filter(report -> report.isFromNode(node.id()) && node.isDrained())
-                .toList();
+    /** Returns the services with a container on the node, at least those with data, if its agent has listed them. */
+    private static Optional<Set<String>> findLocalServices(SwarmNode node, World world) {
+        if (world.isOwnNode(node.id())) {
+            return world.successfulResult(new Query.ListTaskContainers()).map(TaskContainer::serviceIds);
+        }
+        return findReport(node, world)
+                .map(AgentReport::containers)
+                .flatMap(containers -> containers
+                        .runningServices()
+                        .or(() -> containers.dataLocations().map(Map::keySet)));
     }
 
-    /** Returns how long to wait at most for the old tasks of a drained node. */
+    private static Optional<AgentReport> findReport(SwarmNode node, World world) {
+        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .filter(report -> report.isFromNode(node.id()))
+                .findFirst();
+    }
+
+    /** Returns how long to wait at most for the node's old tasks. */
     private static Duration oldTasksTimeout(SwarmNode node, Workload workload, World world) {
+        Optional<Set<String>> local = findLocalServices(node, world);
         if (!mayRunOldTasks(node, workload, world)) {
-            return Duration.ZERO;
+            boolean forgotten = !node.isDrained() && workload.tasks().stream().noneMatch(task -> task.isOn(node.id()));
+            boolean reportIsDue = node.isDrained()
+                    && world.transientState().startedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now());
+            return local.isEmpty() && (forgotten || reportIsDue) ? Timing.TASK_STOP : Duration.ZERO;
         }
-        Set<String> runningServices = findRunningServices(node, workload, world);
-        if (world.isOwnNode(node.id())) {
-            // For this node, the local containers are more current than the leader's task list.
-            world.successfulResult(new Query.ListTaskContainers())
-                    .ifPresent(containers -> runningServices.retainAll(TaskContainer.serviceIds(containers)));
-        }
-        boolean writesLocalData = workload.services().stream()
-                .anyMatch(service -> service.localData() && runningServices.contains(service.id()));
-        return writesLocalData ? Timing.WRITER_STOP : Timing.TASK_STOP;
+        Set<String> writers = findOldServices(node, workload, world);
+        // The leader may list a task as running for good, although its container is gone.
+        local.ifPresent(writers::retainAll);
+        // A service that is not listed counts: it was removed, and a new one may use its volumes.
+        world.persistentState().taskMap().services().stream()
+                .map(TaskMap.Service::spec)
+                .filter(spec -> !spec.localData())
+                .forEach(spec -> writers.remove(spec.id()));
+        return writers.isEmpty() ? Timing.TASK_STOP : Timing.WRITER_STOP;
     }
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        if (readyCordonedNodes(world).isEmpty()) {
+        if (NodeReturn.heldBack(world).isEmpty()) {
             return List.of();
         }
-        return List.of(new PollRequest(new Query.ListServices(), Timing.POLL_FAST));
+        return List.of(
+                new PollRequest(new Query.ListServices(), Timing.POLL_FAST),
+                new PollRequest(new Query.ListGossipPeers(), Timing.POLL_FAST));
     }
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
-        // Only the host that drained knows whether a restart is still pending, and it waits this long for one.
-        return Recovery.findOwnDrainTime(action.subject(), world).isPresent() ? Duration.ZERO : Timing.STEP;
+        // The leader's agent may have a reason to wait that this host does not see.
+        return NodeReturn.yieldToLeader(Timing.STEP, world);
     }
 }

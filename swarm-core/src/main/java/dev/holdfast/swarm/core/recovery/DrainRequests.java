@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.recovery;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
-import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -30,7 +29,7 @@ import java.util.stream.Stream;
  * <li>The node's agent repeats its request until {@link #reply} returns {@link PeerReply.Done}.
  * <li>This host verifies that the node is missing from its own gossip too, and drains it ({@link #planDrain}).
  * <li>Once the node's tasks have ended, the reply is {@code Done}, and the node restarts Docker.
- * <li>When the node is back in the gossip ({@link #awaitsRestart}), {@link ActivateNodeRule} ends the drain.
+ * <li>When the node is back in the gossip, {@link ActivateNodeRule} ends the drain.
  * </ol>
  *
  * <p>Requests are served only as part of the {@link Recovery} from a recent force.
@@ -40,14 +39,8 @@ public final class DrainRequests {
     private DrainRequests() {}
 
     static List<PollRequest> pollRequests(World world) {
-        boolean handlesRequest = agentsRequestingDrain(world).findAny().isPresent()
-                || world.nodes().stream().anyMatch(node -> wasDrainedOnRequest(node, world));
+        boolean handlesRequest = agentsRequestingDrain(world).findAny().isPresent();
         return handlesRequest ? List.of(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_NORMAL)) : List.of();
-    }
-
-    /** Returns whether a node that was drained at its own request has not rejoined the gossip yet. */
-    static boolean awaitsRestart(SwarmNode node, World world) {
-        return wasDrainedOnRequest(node, world) && !node.isAtAnyOf(world.gossipPeers());
     }
 
     private static boolean wasDrainedOnRequest(SwarmNode node, World world) {
@@ -76,10 +69,8 @@ public final class DrainRequests {
             return Optional.empty();
         }
         // A restart is pointless if no service uses an overlay network, unless the drain itself has stopped the last
-        // such task. A pending task counts too: its host may return only after the recovery has ended.
-        boolean overlayTaskIsPending = workload.tasks().stream()
-                .anyMatch(task -> task.isWanted() && task.state() == TaskState.PENDING && task.onOverlay());
-        boolean restartHelps = wasDrainedOnRequest(node, world) || workload.usesOverlay() || overlayTaskIsPending;
+        // such task.
+        boolean restartHelps = wasDrainedOnRequest(node, world) || workload.usesOverlay();
         return restartHelps ? Optional.of(node) : Optional.empty();
     }
 
@@ -105,10 +96,7 @@ public final class DrainRequests {
     private static Optional<Plan> findDrainBlocker(SwarmNode node, World world) {
         if (node.isPaused()) {
             return Optional.of(
-                    node.isCordoned()
-                            ? new Plan.Wait(Reason.OLD_TASKS_RUN, world.now())
-                            : new Plan.Refuse(
-                                    Reason.CANNOT_RESTART, "the node is paused, and would start no new task"));
+                    new Plan.Refuse(Reason.CANNOT_RESTART, "the node is paused, and would start no new task"));
         }
         Set<String> running =
                 runningTasks(node, world).map(SwarmTask::serviceId).collect(Collectors.toSet());

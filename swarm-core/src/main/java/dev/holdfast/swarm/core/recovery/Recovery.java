@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
-import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -18,7 +17,6 @@ import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Outcomes;
 import dev.holdfast.swarm.core.world.Query;
-import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,10 +58,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
          * restarted leader replaces the lost tasks at once instead of waiting 30 s for their nodes.
          */
         DRAIN,
-        /**
-         * Pause the surviving nodes with data. Swarm gives up a node that takes 30 s to find a new leader, and when it
-         * appears after all, starts the new tasks beside the old ones. A drain would come too late during the restart.
-         */
+        /** Pause the surviving nodes with data, because {@link PauseNodeRule} can't act while Docker restarts. */
         PAUSE,
         /** Write a Raft snapshot, which saves an election after the restart. */
         SNAPSHOT,
@@ -178,14 +173,13 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                 .toList();
     }
 
-    /** Another node is drained if it has been away since the force, or went down soon afterwards. */
+    /** Another node is drained if it was lost at the force. {@link PauseNodeRule} sees to other absences. */
     private boolean needsDrain(SwarmNode node) {
         if (world.isOwnNode(node.id())) {
             return isRestartNeededAndPossible() && world.docker().isSoleManager();
         }
-        return isYoungerThan(Timing.AFTERMATH)
-                ? isAway(node) || node.state() == NodeState.DOWN
-                : isAway(node) && done(Action.DRAIN).isEmpty();
+        return isAway(node)
+                && (isYoungerThan(Timing.AFTERMATH) || done(Action.DRAIN).isEmpty());
     }
 
     /** Returns whether the node showed no sign of life at the force, and is not back. */
@@ -195,14 +189,11 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /** Returns the nodes to pause now: those that Swarm may still give up while a task writes to their data. */
     List<String> nodesToPause() {
-        List<TaskMap.Service> services = world.persistentState().taskMap().services();
+
         return world.nodes().stream()
-                .filter(node -> world.docker().isSoleManager() && (node.isUnknown() || isRestartNeededAndPossible()))
-                .filter(node -> node.isActive() && !node.isCordoned() && !world.isOwnNode(node.id()))
+                .filter(node -> world.docker().isSoleManager() && isRestartNeededAndPossible())
+                .filter(node -> !world.isOwnNode(node.id()) && PauseNodeRule.isUnguarded(node, world))
                 .filter(node -> !wasDone(Action.DRAIN, node) && !wasDone(Action.PAUSE, node))
-                .filter(node -> services.stream()
-                        .anyMatch(service -> service.spec().localData()
-                                && service.runningOn().contains(node.id())))
                 .map(SwarmNode::id)
                 .toList();
     }
@@ -314,24 +305,6 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                         && step.operation().nodeIds().contains(node.id()));
     }
 
-    /** Returns when this host drained the node, or empty if the current drain was made by another host. */
-    static Optional<Timestamp> findOwnDrainTime(String nodeId, World world) {
-        Timestamp polledAt = world.docker().lastPoll().orElseThrow().requestedAt();
-        for (ActionHistory.Entry entry : world.history().entries().reversed()) {
-            boolean activatedBeforePoll = entry.succeeded()
-                    && entry.operation().equals(new Operation.Activate(nodeId))
-                    && !polledAt.isBefore(entry.endedAt());
-            if (activatedBeforePoll) {
-                // This host ended its drain, yet a later poll shows a drain. That one must be another host's.
-                return Optional.empty();
-            }
-            if (entry.wasExecuted() && entry.operation().nodeIds().contains(nodeId)) {
-                return Optional.of(entry.endedAt());
-            }
-        }
-        return Optional.empty();
-    }
-
     /** Maps each task id in the journal to the latest action that was going to stop the task. */
     static Map<String, ActionHistory.Entry> stopsByTaskId(World world) {
         Map<String, ActionHistory.Entry> entriesByTaskId = new HashMap<>();
@@ -373,10 +346,10 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return before;
     }
 
-    /** Returns whether no restart may have worked since another host's force, and attempts are left. */
-    static boolean mayRestart(Duration forceAge, World world) {
-        return restartsWithin(forceAge, world).noneMatch(ActionHistory.Entry::mayHaveSucceeded)
-                && restartsWithin(forceAge, world)
+    /** Returns whether no restart may have worked within the given time, and attempts are left. */
+    static boolean mayRestart(Duration age, World world) {
+        return restartsWithin(age, world).noneMatch(ActionHistory.Entry::mayHaveSucceeded)
+                && restartsWithin(age, world)
                                 .filter(ActionHistory.Entry::failed)
                                 .count()
                         < MAX_ATTEMPTS;

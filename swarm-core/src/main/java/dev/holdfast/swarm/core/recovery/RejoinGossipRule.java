@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -20,14 +21,16 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
- * Restarts Docker on a node that was cut off from the overlay networks when another host, the <em>healer</em>, ran a
- * force.
+ * Restarts Docker on a node that is cut off from the overlay networks, usually because another host, the
+ * <em>healer</em>, ran a force.
  *
  * <p>Docker daemons share overlay network state by gossip, and a daemon searches for gossip peers only among the
  * managers that it knew when it started. A worker that joined through a lost manager therefore never finds the
- * healer. The repair has three steps:
+ * healer. A node that a manager {@linkplain NodeReturn#awaitingGossip holds back} for that reason restarts as soon
+ * as its old tasks have ended. One that has kept its tasks through a force takes three steps:
  * <ol>
  * <li>Wait for a grace period, in case the daemon finds the healer by itself.
  * <li>Ask the healer's agent to drain this node ({@link #consentQuery}). {@link DrainRequests} is the other
@@ -39,7 +42,7 @@ public final class RejoinGossipRule implements Rule {
 
     @Override
     public Plan decide(World world) {
-        if (findHealerMissingFromGossip(world).isEmpty()) {
+        if (!needsNoDrain(world) && findHealerMissingFromGossip(world).isEmpty()) {
             return Plan.nothingToDo();
         }
         return RecoverRule.restartDocker(world, Reason.OVERLAY_SPLIT);
@@ -47,20 +50,27 @@ public final class RejoinGossipRule implements Rule {
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        AgentReport healer = findRecentHealer(world).orElse(null);
-        if (healer == null) {
+        if (!hasDroppedItself(world)
+                && waitingManagers(world).findAny().isEmpty()
+                && findRecentHealer(world).isEmpty()) {
             return List.of();
         }
         List<PollRequest> requests =
                 new ArrayList<>(List.of(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_NORMAL)));
-        if (isMissingFromGossip(healer.swarm().nodeAddress(), world)) {
+        if (needsNoDrain(world) || findHealerMissingFromGossip(world).isPresent()) {
             requests.addAll(RecoverRule.restartPollRequests(Timing.POLL_SLOW));
+        }
+        if (hasDroppedItself(world)) {
+            requests.add(new PollRequest(new Query.InspectOverlay(), Timing.POLL_NORMAL));
         }
         return List.copyOf(requests);
     }
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
+        if (needsNoDrain(world)) {
+            return Timing.HELD_BACK_GOSSIP;
+        }
         // After an earlier attempt, the grace period has passed once, and the node may still be drained.
         Duration forceAge =
                 findRecentHealer(world).map(RejoinGossipRule::forceAge).orElse(Duration.ZERO);
@@ -72,7 +82,50 @@ public final class RejoinGossipRule implements Rule {
 
     @Override
     public Optional<Query.Consent> consentQuery(Plan.Act action, World world) {
-        return findRecentHealer(world).map(healer -> new Query.RequestDrain(healer.agent()));
+        return findRecentHealer(world)
+                .filter(_ -> !needsNoDrain(world))
+                .map(healer -> new Query.RequestDrain(healer.agent()));
+    }
+
+    private static boolean needsNoDrain(World world) {
+        return isHeldBackForRestart(world) || hasDroppedItself(world);
+    }
+
+    /** This never ends by itself. Only a manager acts on it, because it can pin its services first. */
+    private static boolean hasDroppedItself(World world) {
+        return world.workload().filter(Workload::usesOverlay).isPresent()
+                && world.successfulResult(new Query.InspectOverlay())
+                        .filter(overlay -> overlay.hasDroppedItself(
+                                world.docker().snapshot().orElseThrow()))
+                        .isPresent()
+                && Recovery.mayRestart(Timing.STEP, world);
+    }
+
+    /** Unless there is a new force, the manager gives up its wait before a second restart would be due. */
+    private static boolean isHeldBackForRestart(World world) {
+        return waitingManagers(world)
+                        .anyMatch(manager -> isMissingFromGossip(manager.swarm().nodeAddress(), world))
+                && world.successfulResult(new Query.ListTaskContainers())
+                        .filter(List::isEmpty)
+                        .isPresent()
+                && (Recovery.mayRestart(Timing.SIDE_EFFECTS, world)
+                        || findHealerMissingFromGossip(world).isPresent());
+    }
+
+    /** Returns the agents of the managers that hold this node back until it is in their gossip. */
+    private static Stream<AgentReport> waitingManagers(World world) {
+        return managerAgents(world)
+                .filter(report -> world.nodeId()
+                        .filter(report.healing().awaitingGossip()::contains)
+                        .isPresent())
+                .filter(report -> runsOnKnownManager(report, world));
+    }
+
+    private static Stream<AgentReport> managerAgents(World world) {
+        if (!world.hasLeader() && !world.docker().is(SwarmState.WORKER)) {
+            return Stream.empty();
+        }
+        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().filter(AgentReport::seesLeader);
     }
 
     /** Returns the agent of the manager that has recently forced, if this node does not gossip with that manager. */
@@ -86,14 +139,12 @@ public final class RejoinGossipRule implements Rule {
      * restarted Docker or given up on the restart.
      */
     private static Optional<AgentReport> findRecentHealer(World world) {
-        if (!world.hasLeader() && !world.docker().is(SwarmState.WORKER)) {
-            return Optional.empty();
-        }
+
         // The latest force may have been interrupted or given up. Its agent then serves no drain requests.
         Comparator<AgentReport> recoveringFirst =
                 Comparator.comparing(report -> !report.healing().forces().recovering());
-        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                .filter(report -> report.seesLeader() && forceAge(report).compareTo(Outcomes.MAX_AGE) < 0)
+        return managerAgents(world)
+                .filter(report -> forceAge(report).compareTo(Outcomes.MAX_AGE) < 0)
                 .filter(report -> runsOnKnownManager(report, world))
                 .min(recoveringFirst.thenComparing(RejoinGossipRule::forceAge))
                 .filter(report -> !wasSeenSinceForce(report, world) && Recovery.mayRestart(forceAge(report), world));

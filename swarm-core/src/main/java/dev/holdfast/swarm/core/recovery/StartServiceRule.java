@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.recovery;
 
+import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
@@ -9,8 +10,11 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.PollRequest;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -18,7 +22,8 @@ import java.util.Map;
 
 /**
  * Restarts the services whose tasks Holdfast stopped while it healed the Swarm, and that Swarm does not replace
- * because of their restart policy. {@link StoppedTasks} finds these tasks.
+ * because of their restart policy. {@link StoppedTasks} finds these tasks. Also restarts a service whose name a restart of
+ * Docker has lost.
  */
 public final class StartServiceRule implements Rule {
 
@@ -29,7 +34,8 @@ public final class StartServiceRule implements Rule {
             return Plan.nothingToDo();
         }
         Map<SwarmTask, ActionHistory.Entry> stoppedBy = StoppedTasks.findUnreplaced(world, workload.tasks());
-        if (stoppedBy.isEmpty()) {
+        List<SwarmService> unbound = findUnbound(world);
+        if (stoppedBy.isEmpty() && unbound.isEmpty()) {
             return Plan.nothingToDo();
         }
         if (Recovery.isInProgress(world)) {
@@ -46,6 +52,8 @@ public final class StartServiceRule implements Rule {
             if (startDue && StoppedTasks.mayStart(service, tasks, stoppedBy.keySet())) {
                 actions.add(new Plan.Act(
                         new Operation.StartService(service.id()), Reason.STOPPED_BY_FORCE, service.name()));
+            } else if (unbound.contains(service) && !service.updating()) {
+                actions.add(new Plan.Act(new Operation.StartService(service.id()), Reason.NAME_LOST, service.name()));
             }
         }
 
@@ -53,6 +61,33 @@ public final class StartServiceRule implements Rule {
         actions.sort(
                 Comparator.comparing(act -> DataSafety.checkAction(act, world).orElse(act) instanceof Plan.Refuse));
         return Rule.firstWithinLimit(actions, world);
+    }
+
+    /** Returns the services that run, but whose name leads to no task. Jobs are left out, because nobody calls them. */
+    public static List<SwarmService> findUnbound(World world) {
+        List<String> names = world.result(new Query.CheckStandaloneContainers()).orElse(List.of()).stream()
+                .filter(check -> check.kind() == CheckResult.Kind.SERVICE_NAME)
+                .flatMap(check -> check.service().stream())
+                .toList();
+        return world.workload().stream()
+                .flatMap(workload -> workload.services().stream())
+                .filter(service -> names.contains(service.name()))
+                .filter(service -> service.wantsTasks()
+                        && !service.oneShot()
+                        && !service.template().periodic())
+                .toList();
+    }
+
+    @Override
+    public List<PollRequest> pollRequests(World world) {
+        return findUnbound(world).isEmpty()
+                ? List.of()
+                : List.of(new PollRequest(new Query.CheckStandaloneContainers(), Timing.POLL_SLOW));
+    }
+
+    @Override
+    public Duration gracePeriod(Plan.Act action, World world) {
+        return action.reason() == Reason.NAME_LOST ? NodeReturn.yieldToLeader(Timing.TASK_STOP, world) : Duration.ZERO;
     }
 
     /** Returns whether the task failed by itself, and might do so again because a service with data has yet to start. */

@@ -11,13 +11,22 @@ final class Timing {
     static final Duration SIDE_EFFECTS = Duration.ofMinutes(3);
 
     /**
-     * For this long after a force, a node that goes down is drained, and a service that has started with an empty volume
+     * For this long after a force, a lost node is drained, and a service that has started with an empty volume
      * is moved back. Another host's pins are left alone for as long.
      */
     static final Duration AFTERMATH = Duration.ofMinutes(5);
 
     /** A step that takes longer no longer holds up the later ones, so that no node stays drained forever. */
     static final Duration STEP = Duration.ofSeconds(90);
+
+    /** Swarm gives up a node after three missed heartbeats, which are up to 5.5 s apart. */
+    static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(18);
+
+    /** Most nodes find a new leader within this time. It gives up the others after 30 s. */
+    static final Duration REGISTRATION = Duration.ofSeconds(15);
+
+    /** Time for Swarm to place a pending task on a node that has become available. */
+    static final Duration SCHEDULING = Duration.ofSeconds(10);
 
     /** The wait for stopping tasks, whose end Docker may never report. A restart kills them 10 s later. */
     static final Duration TASK_STOP = Duration.ofSeconds(30);
@@ -34,8 +43,11 @@ final class Timing {
     /** Time for a worker to find the healer's gossip unaided. It retries every minute. */
     static final Duration WORKER_GOSSIP = Duration.ofSeconds(65);
 
-    /** The same for a returning manager, which was measured to need up to 77 s. */
+    /** The same for a manager, which was measured to need up to 77 s. */
     static final Duration MANAGER_GOSSIP = Duration.ofSeconds(90);
+
+    /** The same for a node that is held back. It is short because services wait, and a restart stops no task. */
+    static final Duration HELD_BACK_GOSSIP = Duration.ofSeconds(10);
 
     /** How long the journal explains a stopped task. */
     static final Duration RETENTION = Duration.ofDays(30);

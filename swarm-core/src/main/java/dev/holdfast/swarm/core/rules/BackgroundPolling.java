@@ -54,6 +54,7 @@ public final class BackgroundPolling {
         boolean inSwarm = world.nodeId().isPresent();
         if (inSwarm) {
             requests.add(new PollRequest(new Query.ListTaskContainers(), containersInterval(world)));
+            requests.add(new PollRequest(new Query.FindSharedVolumes(), IDLE_INTERVAL));
         }
         if (world.hasLeader()) {
             requests.add(

@@ -4,9 +4,11 @@ import dev.holdfast.swarm.core.force.ForceConditions;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.recovery.ActivateNodeRule;
+import dev.holdfast.swarm.core.recovery.PauseNodeRule;
 import dev.holdfast.swarm.core.recovery.PinRule;
 import dev.holdfast.swarm.core.recovery.RecoverRule;
 import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
+import dev.holdfast.swarm.core.recovery.RequeueTasksRule;
 import dev.holdfast.swarm.core.recovery.RestoreContainersRule;
 import dev.holdfast.swarm.core.recovery.StartServiceRule;
 import dev.holdfast.swarm.core.recovery.UnpinRule;
@@ -34,8 +36,12 @@ public enum Rules implements LabelledEnum, Rule {
     // These rules repair the side effects of a force.
     RECOVER(new RecoverRule()),
     RESTORE_CONTAINERS(new RestoreContainersRule()),
+
+    // These rules bring a node back after any absence.
+    PAUSE(new PauseNodeRule()),
     ACTIVATE(new ActivateNodeRule()),
     START_SERVICE(new StartServiceRule()),
+    REQUEUE(new RequeueTasksRule()),
     REJOIN_GOSSIP(new RejoinGossipRule()),
 
     // These rules repair the kernel's network state.

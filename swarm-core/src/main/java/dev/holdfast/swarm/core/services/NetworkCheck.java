@@ -31,6 +31,9 @@ import java.util.stream.Collectors;
  */
 public final class NetworkCheck {
 
+    private static final String NO_GOSSIP =
+            "Docker has no gossip here, so it finds no name and no other node; systemctl restart docker on this node ends that";
+
     private NetworkCheck() {}
 
     /** Returns the results of all checks whose data has been polled. The results for this node come first. */
@@ -104,6 +107,17 @@ public final class NetworkCheck {
         return List.copyOf(checks);
     }
 
+    /** Checks for {@link Overlay#hasDroppedItself} on a worker, which knows the other nodes only from their agents. */
+    static Optional<CheckResult> checkWorkersGossip(World world, SwarmSnapshot snapshot) {
+        List<String> others = world.peers().all().stream()
+                .map(peer -> peer.report().swarm().nodeAddress())
+                .filter(address -> !address.equals(snapshot.nodeAddress()))
+                .flatMap(Optional::stream)
+                .toList();
+        boolean dropped = !world.gossipPeers().isEmpty() && others.containsAll(world.gossipPeers());
+        return dropped ? Optional.of(ownOverlayFault(snapshot, NO_GOSSIP)) : Optional.empty();
+    }
+
     static CheckResult checkOwnGossipPort(SwarmSnapshot snapshot, boolean open) {
         if (!open) {
             String text = "the overlay network of this node is dead: nothing listens on port 7946;"
@@ -172,10 +186,8 @@ public final class NetworkCheck {
      * @param reachableNodeIds the ids of the nodes whose gossip port accepts connections
      */
     static List<CheckResult> checkGossipPeers(SwarmSnapshot snapshot, Overlay overlay, Set<String> reachableNodeIds) {
-        if (overlay.lacksGossip()) {
-            String text =
-                    "Docker has no gossip here, so it finds no name and no other node; systemctl restart docker on this node ends that";
-            return List.of(ownOverlayFault(snapshot, text));
+        if (overlay.lacksGossip() || overlay.hasDroppedItself(snapshot)) {
+            return List.of(ownOverlayFault(snapshot, NO_GOSSIP));
         }
         if (overlay.peers().isEmpty()) {
             // Docker lists no peers if the Swarm has no ingress network.

@@ -44,7 +44,7 @@ public final class ServiceCheckSchedule {
 
     private ServiceCheckSchedule() {}
 
-    /** Returns the queries to poll now, each with its interval. A worker checks only its own gossip port. */
+    /** Returns the queries to poll now, each with its interval. A worker checks only its own gossip. */
     public static List<PollRequest> pollRequests(World world) {
         SwarmSnapshot snapshot = world.docker().snapshotWithLeader().orElse(null);
         if (snapshot == null && !world.docker().is(SwarmState.WORKER)) {
@@ -54,6 +54,9 @@ public final class ServiceCheckSchedule {
         boolean gossipPortOpen = world.result(new Query.CheckGossipPort()).orElse(false);
         requests.add(
                 new PollRequest(new Query.CheckGossipPort(), gossipPortOpen ? GOSSIP_PORT_INTERVAL : FAST_INTERVAL));
+        if (snapshot == null) {
+            requests.add(new PollRequest(new Query.ListGossipPeers(), GOSSIP_PORT_INTERVAL));
+        }
         if (world.workload().isPresent()) {
             requests.add(new PollRequest(new Query.ProbeServicePorts(), portInterval(world)));
             requests.add(new PollRequest(new Query.ListOverlayNetworks(), IDLE_INTERVAL));

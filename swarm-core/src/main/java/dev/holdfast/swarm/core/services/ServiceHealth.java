@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.recovery.StartServiceRule;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.StableSince;
@@ -57,7 +58,7 @@ public record ServiceHealth(int services, List<CheckResult> faults, List<String>
                 .filter(open -> !open.value() && open.wasUnchangedFor(GOSSIP_PORT_TIMEOUT))
                 .isPresent();
         if (!portStaysClosed) {
-            return Optional.empty();
+            return NetworkCheck.checkWorkersGossip(world, snapshot).map(ServiceHealth::withSingleFault);
         }
         return Optional.of(withSingleFault(NetworkCheck.checkOwnGossipPort(snapshot, /* open= */ false)));
     }
@@ -134,7 +135,13 @@ public record ServiceHealth(int services, List<CheckResult> faults, List<String>
                 .filter(check -> check.state() != State.NOT_KNOWN_YET
                         || check.service().filter(failing::contains).isEmpty())
                 .forEach(checks::add);
-        checks.addAll(world.result(new Query.CheckStandaloneContainers()).orElse(List.of()));
+        List<String> unbound = StartServiceRule.findUnbound(world).stream()
+                .map(SwarmService::name)
+                .toList();
+        world.result(new Query.CheckStandaloneContainers()).orElse(List.of()).stream()
+                .filter(check -> check.kind() != Kind.SERVICE_NAME
+                        || check.service().filter(unbound::contains).isPresent())
+                .forEach(checks::add);
         if (lastCheckTime(world).isEmpty()) {
             checks.add(
                     CheckResult.notKnownYet(Kind.OVERLAY, "the networks have not been checked since the last change"));

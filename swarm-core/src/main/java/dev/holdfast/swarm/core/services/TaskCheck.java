@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.recovery.NodeReturn;
 import dev.holdfast.swarm.core.recovery.StoppedTasks;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -60,8 +61,22 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
                 // Without the ended tasks, a service that has completed would look like one that lacks its task.
                 .filter(service ->
                         workload.includesEndedTasks() || !tasksOf.apply(service).isEmpty())
-                .flatMap(service -> check.check(service, tasksOf.apply(service)).stream())
+                .flatMap(
+                        service -> checkHeldBack(service, tasksOf.apply(service), world)
+                                .or(() -> check.check(service, tasksOf.apply(service)))
+                                .stream())
                 .toList();
+    }
+
+    /** The scheduler's error would mislead while a task only waits for the end of a node's return. */
+    private static Optional<CheckResult> checkHeldBack(SwarmService service, List<SwarmTask> tasks, World world) {
+        return NodeReturn.findAwaitedNode(service, tasks, world)
+                .map(node -> new CheckResult(
+                        Kind.TASKS,
+                        Optional.of(service.name()),
+                        Optional.empty(),
+                        State.NOT_KNOWN_YET,
+                        service.name() + ", starts once " + node.name() + " takes tasks again"));
     }
 
     /** Returns the tasks that run on ready nodes. */

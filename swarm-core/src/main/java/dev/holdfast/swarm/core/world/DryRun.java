@@ -148,13 +148,14 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 seesLeader ? realWorld.persistentState().raftState().version() : actual.stateVersion(),
                 /* lastLogIndex= */ 0);
         AgentReport.Containers containers = new AgentReport.Containers(
-                Optional.of(runningServices), actual.containers().dataLocations());
+                Optional.of(runningServices), actual.containers().dataLocations(), Set.of());
         AgentReport.Healing healing = new AgentReport.Healing(
                 actual.healing().observeOnly(),
                 /* intent= */ Optional.empty(),
                 actual.healing().blocker(),
                 /* foreignForce= */ Optional.empty(),
-                ForceReport.EMPTY);
+                ForceReport.EMPTY,
+                Set.of());
         boolean master = loss.masters().contains(actual.agent());
         return new AgentReport(actual.agent(), master, swarm, containers, healing, actual.serving());
     }

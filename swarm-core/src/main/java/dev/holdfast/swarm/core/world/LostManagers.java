@@ -239,7 +239,7 @@ public record LostManagers(
         NodeTimers.NodeTimer previous =
                 world.transientState().nodeTimers().nodes().get(node.id());
         return previous != null
-                && previous.healthy()
+                && previous.node().isHealthy()
                 && world.transientState().nodeTimers().wasHealthyFor(node, RETURN_GRACE);
     }
 

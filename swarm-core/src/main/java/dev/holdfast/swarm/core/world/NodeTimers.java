@@ -7,9 +7,11 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
- * Tracks how long each Swarm node has had its current health and membership, so that rules act only on stable
+ * Tracks how long each Swarm node has had its current properties, so that rules act only on stable
  * states. All timers restart after a poll without a leader and after a long pause between polls, but not after a
  * slow poll.
  *
@@ -19,9 +21,13 @@ import java.util.Map;
  */
 public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, Timestamp polledAt) {
 
-    /** The health and membership of one node, each with the time of its last change. */
+    /** A node as it was last listed, and when each of its properties last changed. */
     public record NodeTimer(
-            boolean healthy, Timestamp healthSince, SwarmNode.Membership membership, Timestamp membershipSince) {}
+            SwarmNode node,
+            Timestamp healthSince,
+            Timestamp membershipSince,
+            Timestamp stateSince,
+            Timestamp availabilitySince) {}
 
     static NodeTimers initial(Timestamp now) {
         return new NodeTimers(Map.of(), now, now);
@@ -44,12 +50,19 @@ public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, T
         // Without a leader the node list is empty, which drops all timers.
         for (SwarmNode node : poll.value().snapshot().nodes()) {
             NodeTimer previous = known.get(node.id());
-            boolean sameHealth = previous != null && previous.healthy() == node.isHealthy();
-            boolean sameMembership = previous != null && previous.membership() == node.membership();
-            sameMembers &= sameMembership;
-            Timestamp healthSince = sameHealth ? healthSince(node) : now;
-            Timestamp membershipSince = sameMembership ? membershipSince(node) : now;
-            next.put(node.id(), new NodeTimer(node.isHealthy(), healthSince, node.membership(), membershipSince));
+            Predicate<Function<SwarmNode, ?>> same = property ->
+                    previous != null && property.apply(previous.node()).equals(property.apply(node));
+            sameMembers &= same.test(SwarmNode::membership);
+            next.put(
+                    node.id(),
+                    new NodeTimer(
+                            node,
+                            same.test(SwarmNode::isHealthy) ? healthSince(node) : now,
+                            same.test(SwarmNode::membership) ? membershipSince(node) : now,
+                            same.test(SwarmNode::state) ? stateSince(node) : now,
+                            same.test(SwarmNode::availability) && same.test(SwarmNode::isCordoned)
+                                    ? since(node, NodeTimer::availabilitySince)
+                                    : now));
         }
         return new NodeTimers(
                 Collections.unmodifiableMap(next),
@@ -59,13 +72,26 @@ public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, T
 
     /** Returns since when the node has been continuously healthy, or continuously unhealthy. */
     public Timestamp healthSince(SwarmNode node) {
-        NodeTimer timer = nodes.get(node.id());
-        return timer == null ? polledAt : timer.healthSince();
+        return since(node, NodeTimer::healthSince);
     }
 
     public Timestamp membershipSince(SwarmNode node) {
+        return since(node, NodeTimer::membershipSince);
+    }
+
+    /** Returns since when the leader has listed the node in its current state, such as ready. */
+    public Timestamp stateSince(SwarmNode node) {
+        return since(node, NodeTimer::stateSince);
+    }
+
+    /** Returns since when the node has had both its state and its availability, whoever has set that. */
+    public Timestamp unchangedSince(SwarmNode node) {
+        return Timestamp.later(stateSince(node), since(node, NodeTimer::availabilitySince));
+    }
+
+    private Timestamp since(SwarmNode node, Function<NodeTimer, Timestamp> property) {
         NodeTimer timer = nodes.get(node.id());
-        return timer == null ? polledAt : timer.membershipSince();
+        return timer == null ? polledAt : property.apply(timer);
     }
 
     public boolean wasHealthyFor(SwarmNode node, Duration duration) {

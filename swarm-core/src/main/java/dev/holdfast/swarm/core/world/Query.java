@@ -25,6 +25,7 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +58,8 @@ public sealed interface Query<T> {
         return switch (this) {
             case ListServices _ -> true;
             case PollDocker _, SyncJoinTokens _ -> event == EventType.DAEMON || event == EventType.NODE;
-            case ListTaskContainers _, ListClaimants _ -> event == EventType.DAEMON || event == EventType.CONTAINER;
+            case ListTaskContainers _, ListClaimants _, FindSharedVolumes _ ->
+                event == EventType.DAEMON || event == EventType.CONTAINER;
             case GetLocalFacts _, ListStandaloneContainers _, InspectDaemon _, ListDownLinks _ ->
                 event == EventType.DAEMON;
             case FindDroppedChanges _ -> event == EventType.SERVICE || event == EventType.NODE;
@@ -149,7 +151,7 @@ public sealed interface Query<T> {
     /** Reads this node's overlay load balancers and gossip peers. Requires a leader. */
     record InspectOverlay() implements Query<ApiReply<Overlay>> {}
 
-    /** Finds the containers outside of services that have dropped off an overlay network. */
+    /** Finds the containers outside of services that have dropped off an overlay network, and tasks that count as such. */
     record CheckStandaloneContainers() implements Query<List<CheckResult>> {}
 
     /** Lists the containers that belong to no service, including stopped ones. */
@@ -231,6 +233,16 @@ public sealed interface Query<T> {
 
     /** Finds the ids of the other nodes in the {@link TaskMap} whose gossip port is open. Works without a leader. */
     record FindReachableNodes() implements Query<Set<String>> {}
+
+    /**
+     * Finds the services of which a task on this host has started beside its predecessor, on the same local data. The
+     * result has the time of that start, by service id.
+     */
+    record FindSharedVolumes() implements Query<Map<String, Instant>> {
+
+        /** How long such a start is reported. Nothing shows whether the data has been checked since. */
+        public static final Duration RETENTION = Duration.ofHours(1);
+    }
 
     // Virtual addresses of services.
 

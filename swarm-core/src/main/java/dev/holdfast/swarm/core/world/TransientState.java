@@ -114,6 +114,8 @@ public record TransientState(
         world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .filter(report ->
                         report.seesLeader() && report.healing().intent().isEmpty())
+                // A suspended host's clock stops, so a sighting from before the force could pass for a later one.
+                .filter(report -> report.healing().forces().secondsSinceForce().isPresent())
                 .filter(report -> report.swarm().nodeAddress().stream().anyMatch(world.gossipPeers()::contains))
                 .forEach(report -> seen.put(report.agent(), world.now()));
         return seen;

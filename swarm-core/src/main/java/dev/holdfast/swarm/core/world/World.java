@@ -17,8 +17,10 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -153,6 +155,11 @@ public record World(
     /** Returns the service containers on this host, or an empty list if Docker has not listed them. */
     public List<TaskContainer> containers() {
         return successfulResult(new Query.ListTaskContainers()).orElse(List.of());
+    }
+
+    /** Returns the latest result of {@link Query.FindSharedVolumes}. */
+    public Map<String, Instant> sharedVolumes() {
+        return result(new Query.FindSharedVolumes()).orElse(Map.of());
     }
 
     /** Returns the addresses with which this daemon gossips, or none if Docker has not listed them. */

@@ -163,6 +163,7 @@ final class DataFixture {
         var workload = new Workload(List.of(dbService(), web), allTasks, /* includesEndedTasks= */ true);
         builder.withLeader(nodes.toArray(SwarmNode[]::new))
                 .stub(new Query.ListServices(), new ApiReply.Ok<>(workload))
+                .stub(new Query.ListGossipPeers(), new ApiReply.Ok<>(Set.of()))
                 .stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(localContainers));
         return this;
     }
@@ -174,7 +175,8 @@ final class DataFixture {
                 Placements.Resources.ZERO,
                 onePerNode,
                 sharedStorage,
-                periodic);
+                periodic,
+                /* startFirst= */ false);
         return new SwarmService(
                 serviceId,
                 /* name= */ "db",
@@ -231,15 +233,15 @@ final class DataFixture {
 
     /** Receives a report in which the host's agent lists the services that run on the given node. */
     DataFixture agentReportsRunning(int hostNumber, String nodeId, String... services) {
-        var containers =
-                new AgentReport.Containers(Optional.of(Set.of(services)), /* dataLocations= */ Optional.empty());
+        var containers = new AgentReport.Containers(
+                Optional.of(Set.of(services)), /* dataLocations= */ Optional.empty(), Set.of());
         return receiveReport(hostNumber, nodeId, containers);
     }
 
     /** Receives a report of where the host stores the data of db. */
     DataFixture agentReportsData(int hostNumber, DataLocation location) {
         var containers = new AgentReport.Containers(
-                /* runningServices= */ Optional.empty(), Optional.of(Map.of("db", location)));
+                /* runningServices= */ Optional.empty(), Optional.of(Map.of("db", location)), Set.of());
         return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 

@@ -40,8 +40,8 @@ class PinsTest {
     private static final int OWN_PIN_GRACE_SECONDS = 15;
     /** The same delay for a pin that another agent has added. */
     private static final int FOREIGN_PIN_GRACE_SECONDS = 300;
-    /** How long the agent waits before it ends a drain that it has no record of. */
-    private static final int FOREIGN_DRAIN_GRACE_SECONDS = 90;
+    /** Longer than the agent waits for an old task without data. */
+    private static final int LONG_WAIT_SECONDS = 90;
 
     private static final int BEYOND_ALL_TIMEOUTS_SECONDS = 900;
 
@@ -317,19 +317,19 @@ class PinsTest {
 
         // host3 returns, carrying the label that marks Holdfast's drain.
         swarm.replaceNode(3, node -> node.role(NodeRole.MANAGER).version(12).drainedByHoldfast());
-        swarm.poll().advanceSeconds(FOREIGN_DRAIN_GRACE_SECONDS);
+        swarm.poll().advanceSeconds(LONG_WAIT_SECONDS);
         assertThat(swarm.describePlan(Rules.ACTIVATE)).startsWith("wait");
-        assertThat(swarm.findingText(FindingCode.NODE_DRAINED)).contains("host3");
+        assertThat(swarm.findingText(FindingCode.NODE_HELD_BACK)).contains("host3");
 
         // The leader no longer lists the old task, but host3's agent still reports it.
         swarm.removeTasks()
                 .poll()
                 .agentReportsRunning(/* hostNumber= */ 3, "m3", "db")
-                .advanceSeconds(FOREIGN_DRAIN_GRACE_SECONDS + 1);
+                .advanceSeconds(LONG_WAIT_SECONDS + 1);
         assertThat(swarm.describePlan(Rules.ACTIVATE)).startsWith("wait");
 
         // The old task has ended.
-        swarm.agentReportsRunning(/* hostNumber= */ 3, "m3", "web").advanceSeconds(FOREIGN_DRAIN_GRACE_SECONDS);
+        swarm.agentReportsRunning(/* hostNumber= */ 3, "m3", "web").advanceSeconds(LONG_WAIT_SECONDS);
         assertThat(swarm.describePlan(Rules.ACTIVATE)).isEqualTo("activate host3");
     }
 

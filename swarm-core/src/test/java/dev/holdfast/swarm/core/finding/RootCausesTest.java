@@ -12,7 +12,7 @@ import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
 import static dev.holdfast.swarm.core.finding.FindingCode.NETWORK_BROKEN;
 import static dev.holdfast.swarm.core.finding.FindingCode.NOBODY_TAKES_OVER;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
-import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DRAINED;
+import static dev.holdfast.swarm.core.finding.FindingCode.NODE_HELD_BACK;
 import static dev.holdfast.swarm.core.finding.FindingCode.NO_MANAGER_MAY_FAIL;
 import static dev.holdfast.swarm.core.finding.FindingCode.QUORUM_OVERRULED;
 import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_REFUSED;
@@ -67,7 +67,7 @@ class RootCausesTest {
         List<Finding> grouped = RootCauses.group(List.of(
                 finding(NODE_DOWN, "m2"),
                 finding(NODE_DOWN, "m1"),
-                finding(NODE_DRAINED, "m1"),
+                finding(NODE_HELD_BACK, "m1"),
                 finding(DATA_PINNED, "cache"),
                 finding(SERVICES_DEGRADED, "db"),
                 finding(WAITS_FOR_HOST, "db")));
@@ -75,7 +75,7 @@ class RootCausesTest {
                 .map(root -> root.flatten().map(Finding::key).toList())
                 .containsExactly(
                         List.of("node-down/m2", "data-pinned/cache", "services-degraded/db", "waits-for-host/db"),
-                        List.of("node-down/m1", "node-drained/m1"));
+                        List.of("node-down/m1", "node-held-back/m1"));
     }
 
     @Test

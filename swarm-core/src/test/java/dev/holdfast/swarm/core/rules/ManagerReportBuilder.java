@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Builds the {@link AgentReport} that another manager's agent sends, for tests. Host number N has the agent name aN,
@@ -21,6 +22,7 @@ final class ManagerReportBuilder {
     private long epoch;
     private long lastLogIndex;
     private ForceReport forces = ForceReport.EMPTY;
+    private Set<String> awaitingGossip = Set.of();
 
     ManagerReportBuilder(int hostNumber) {
         this.hostNumber = hostNumber;
@@ -54,6 +56,11 @@ final class ManagerReportBuilder {
         return this;
     }
 
+    ManagerReportBuilder awaitsInGossip(String nodeId) {
+        this.awaitingGossip = Set.of(nodeId);
+        return this;
+    }
+
     AgentReport build() {
         SwarmState state = leaderId.isPresent() ? SwarmState.HAS_LEADER : SwarmState.NO_LEADER;
         AgentReport.SwarmStatus swarm = new AgentReport.SwarmStatus(
@@ -70,7 +77,8 @@ final class ManagerReportBuilder {
                 /* intent= */ Optional.empty(),
                 /* blocker= */ Optional.empty(),
                 /* foreignForce= */ Optional.empty(),
-                forces);
+                forces,
+                awaitingGossip);
         return new AgentReport(
                 agent, /* master= */ false, swarm, AgentReport.Containers.EMPTY, healing, AddressReport.EMPTY);
     }

@@ -74,9 +74,11 @@ final class RecoveryFixture {
     private static final Set<Rules> REPAIR_RULES = EnumSet.of(
             Rules.RECOVER,
             Rules.RESTORE_CONTAINERS,
+            Rules.PAUSE,
             Rules.ACTIVATE,
             Rules.REJOIN_GOSSIP,
             Rules.START_SERVICE,
+            Rules.REQUEUE,
             Rules.RECONNECT,
             Rules.REMOVE_LINK);
 
@@ -245,15 +247,11 @@ final class RecoveryFixture {
         return this;
     }
 
-    private void setDrained(String id, boolean drained) {
+    private NodeBuilder uncordoned(String id) {
         SwarmNode node = builder.world().node(id).orElseThrow();
-        NodeBuilder updated = nodeAfterForce(Integer.parseInt(id.substring(1)))
+        return nodeAfterForce(Integer.parseInt(id.substring(1)))
                 .state(node.state())
                 .availability(node.availability());
-        if (drained) {
-            updated.drainedByHoldfast();
-        }
-        putNode(updated.build());
     }
 
     /** Returns the executed actions with their details, for example {@code snapshot; activate host1}. */
@@ -303,8 +301,14 @@ final class RecoveryFixture {
 
     private void apply(Operation operation) {
         switch (operation) {
-            case Operation.Drain drain -> drain.nodeIds().forEach(id -> setDrained(id, true));
-            case Operation.Activate node -> setDrained(node.subject(), false);
+            case Operation.Drain drain ->
+                drain.nodeIds()
+                        .forEach(
+                                id -> putNode(uncordoned(id).drainedByHoldfast().build()));
+            case Operation.Pause pause ->
+                pause.nodeIds()
+                        .forEach(id -> putNode(uncordoned(id).pausedByHoldfast().build()));
+            case Operation.Activate node -> putNode(uncordoned(node.subject()).build());
             case Operation.RestartDocker _ -> restartDaemon();
             case Operation.StartService _ ->
                 tasks.add(webTask("new").updatedAt(now()).build());

@@ -53,6 +53,11 @@ class NetworkCheckTest {
     }
 
     @Test
+    void blamesThisNodeIfItHasDroppedItself() {
+        assertThat(faultyNodesWithPeers(M2, M3)).containsExactly("m1");
+    }
+
+    @Test
     void blamesWorkerIfOnlyWorkerIsMissing() {
         assertThat(faultyNodesWithPeers(M1, M2)).containsExactly("m3");
     }

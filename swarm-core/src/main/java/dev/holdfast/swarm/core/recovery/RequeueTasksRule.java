@@ -1,0 +1,56 @@
+package dev.holdfast.swarm.core.recovery;
+
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.data.DataSafety;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.Rule;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Makes Swarm replace the tasks that it has {@linkplain NodeReturn#isStranded stranded}. The rule adds a constraint
+ * that every node meets, and removes it again. After a change of only the constraints, Swarm replaces the tasks that
+ * have no node, and keeps those that run ({@code IsTaskDirty} in SwarmKit).
+ */
+public final class RequeueTasksRule implements Rule {
+
+    @Override
+    public Plan decide(World world) {
+        Workload workload = world.workload().orElse(null);
+        if (workload == null) {
+            return Plan.nothingToDo();
+        }
+        var tasksOf = SwarmTask.byService(workload.tasks());
+        List<Plan.Act> actions = new ArrayList<>();
+        for (SwarmService service : workload.services()) {
+            List<SwarmTask> tasks = tasksOf.apply(service);
+            // Any change resumes a paused update, which would replace the good tasks too.
+            boolean mayResumeUpdate = service.updating() && tasks.stream().anyMatch(SwarmTask::isRunning);
+            if (service.template().constraints().contains(SwarmService.REQUEUE_CONSTRAINT)) {
+                actions.add(new Plan.Act(
+                        new Operation.Requeue(service.id(), false), Reason.TASKS_REQUEUED, service.name()));
+            } else if (!mayResumeUpdate && NodeReturn.isStranded(service, tasks, world)) {
+                actions.add(
+                        new Plan.Act(new Operation.Requeue(service.id(), true), Reason.TASK_STRANDED, service.name()));
+            }
+        }
+        // Neither a refusal nor the wait before a removal may hold up another service.
+        actions.sort(Comparator.comparing(
+                        (Plan.Act act) -> DataSafety.checkAction(act, world).orElse(act) instanceof Plan.Refuse)
+                .thenComparing(act -> act.reason() == Reason.TASKS_REQUEUED));
+        return Rule.firstWithinLimit(actions, world);
+    }
+
+    @Override
+    public Duration gracePeriod(Plan.Act action, World world) {
+        return NodeReturn.yieldToLeader(Timing.STEP, world)
+                .plus(action.reason() == Reason.TASKS_REQUEUED ? Timing.SCHEDULING : Duration.ZERO);
+    }
+}

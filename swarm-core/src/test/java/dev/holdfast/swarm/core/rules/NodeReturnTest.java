@@ -1,0 +1,357 @@
+package dev.holdfast.swarm.core.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.NodeBuilder;
+import dev.holdfast.swarm.core.ServiceBuilder;
+import dev.holdfast.swarm.core.TaskBuilder;
+import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.Reachability;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.finding.Findings;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.recovery.NodeReturn;
+import dev.holdfast.swarm.core.world.Query;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests a node's absence and return without a force. Host 1 leads, and host 4 runs "db", which is tied to it. */
+class NodeReturnTest {
+
+    private static final String HELD_AND_RELEASED = "pause host4; activate host4";
+
+    private final RecoveryFixture host = new RecoveryFixture();
+
+    @BeforeEach
+    void startDatabase() {
+        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4");
+        host.tasks.add(oldTask().build());
+        deploy(database());
+    }
+
+    private static ServiceBuilder database() {
+        return new ServiceBuilder("db").withLocalData().constraints("node.hostname==host4");
+    }
+
+    private static TaskBuilder oldTask() {
+        return new TaskBuilder("old", "db").nodeId("m4");
+    }
+
+    private void deploy(ServiceBuilder service) {
+        host.otherServices = List.of(service.build());
+        host.withNode(4, NodeState.READY).runSeconds(20);
+    }
+
+    private RecoveryFixture giveUp() {
+        host.tasks.set(1, oldTask().desired(TaskState.SHUTDOWN).build());
+        return host.withNode(4, NodeState.DOWN).runSeconds(1);
+    }
+
+    private RecoveryFixture comeBack() {
+        return host.putNode(new NodeBuilder(4).pausedByHoldfast().build());
+    }
+
+    private RecoveryFixture endOldTask() {
+        host.tasks.set(
+                1,
+                oldTask().desired(TaskState.SHUTDOWN).state(TaskState.SHUTDOWN).build());
+        return host;
+    }
+
+    private RecoveryFixture agentReports(String... runningServices) {
+        AgentReport worker = WorldBuilder.report(4, SwarmState.WORKER);
+        var containers = new AgentReport.Containers(Optional.of(Set.of(runningServices)), Optional.empty(), Set.of());
+        host.builder.receiveReports(
+                new AgentReport("a4", false, worker.swarm(), containers, worker.healing(), worker.serving()));
+        return host;
+    }
+
+    private List<Finding> findings(FindingCode code) {
+        return Findings.of(host.builder.runRound(), "host1").stream()
+                .filter(finding -> finding.code() == code)
+                .toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, ServiceBuilder.GLOBAL})
+    void holdsNodeWithoutAgentBackUntilItsOldTaskHasEnded(int replicas) {
+        deploy(database().replicas(replicas));
+        assertThat(giveUp().actionLog()).isEqualTo("pause host4");
+        assertThat(comeBack().runSeconds(120).actionLog()).isEqualTo("pause host4");
+        assertThat(endOldTask().runSeconds(1).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @Test
+    void countsTheTimeoutFromTheReturnOfAManagerThatRaftHasNotReachedYet() {
+        giveUp();
+        NodeBuilder manager =
+                new NodeBuilder(4).inRaft(Reachability.UNREACHABLE, false).pausedByHoldfast();
+        host.putNode(manager.state(NodeState.DOWN).build()).runSeconds(400);
+
+        assertThat(host.putNode(manager.state(NodeState.READY).build())
+                        .runSeconds(290)
+                        .actionLog())
+                .isEqualTo("pause host4");
+        assertThat(host.runSeconds(20).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @Test
+    void waitsForContainerThatSwarmHasForgotten() {
+        giveUp().tasks.removeLast();
+        assertThat(comeBack().runSeconds(10).actionLog()).isEqualTo("pause host4");
+        assertThat(agentReports("db").runSeconds(60).actionLog()).isEqualTo("pause host4");
+        assertThat(agentReports().runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @Test
+    void endsThePauseOfAnotherAgent() {
+        endOldTask()
+                .putNode(new NodeBuilder(4)
+                        .state(NodeState.DOWN)
+                        .pausedByHoldfast()
+                        .build())
+                .runSeconds(5);
+
+        assertThat(comeBack().runSeconds(2).actionLog()).isEqualTo("activate host4");
+    }
+
+    @Test
+    void leavesNodeWithoutLocalDataAlone() {
+        deploy(new ServiceBuilder("db"));
+
+        assertThat(giveUp().runSeconds(60).actionLog()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PAUSE", "DRAIN"})
+    void leavesTheOperatorsAvailabilityAlone(Availability chosen) {
+        host.withNode(4, NodeState.DOWN, chosen).runSeconds(30);
+
+        assertThat(endOldTask()
+                        .withNode(4, NodeState.READY, chosen)
+                        .runSeconds(400)
+                        .actionLog())
+                .isEmpty();
+    }
+
+    @Test
+    void pausesSilentNodeBeforeSwarmGivesItUpAndReleasesItIfOnlyItsAgentDied() {
+        agentReports("db").runSeconds(2).builder.stopReports("a4");
+
+        assertThat(host.runSeconds(7).actionLog()).isEqualTo("pause host4");
+        assertThat(host.runSeconds(13).actionLog()).isEqualTo("pause host4");
+        assertThat(host.runSeconds(200).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @Test
+    void ignoresAgentThatSaidGoodbye() {
+        agentReports("db").runSeconds(2).builder.stopReports("a4").receiveShutdown("a4");
+
+        assertThat(host.runSeconds(60).actionLog()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"node.hostname==host4, pause host4", "node.hostname!=none, ''"})
+    void pausesNodeThatMissesNewLeaderUnlessThatCouldMoveAServiceFromItsData(String constraint, String actions) {
+        deploy(database().constraints(constraint));
+
+        assertThat(host.withNode(4, NodeState.UNKNOWN).runSeconds(10).actionLog())
+                .isEmpty();
+        assertThat(host.runSeconds(15).actionLog()).isEqualTo(actions);
+    }
+
+    @Test
+    void onlyWarnsInObserveMode() {
+        host.switchToObserveMode();
+
+        assertThat(giveUp().runSeconds(30).actionLog()).isEmpty();
+        assertThat(findings(FindingCode.RETURN_UNGUARDED))
+                .map(Finding::text)
+                .containsExactly(
+                        "When host4 returns, two tasks may share a volume. These may still run there: db. Under the policy observe, Holdfast does not hold the node back.");
+    }
+
+    @Test
+    void holdsNodeBackUntilItIsInTheGossip() {
+        giveUp().gossipPeers = Set.of("10.0.0.1");
+        endOldTask();
+        agentReports();
+
+        assertThat(comeBack().runSeconds(60).actionLog()).isEqualTo("pause host4");
+        assertThat(NodeReturn.awaitingGossip(host.builder.world())).containsExactly("m4");
+        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.4");
+        assertThat(host.runSeconds(1).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, false, restart-docker", "2, true, ''", "4, false, ''"})
+    void restartsOnceWhileAManagerHoldsItBackAndNoTaskRuns(int sender, boolean taskRuns, String actions) {
+        host.gossipPeers = Set.of("10.0.0.1");
+        host.builder.stub(
+                new Query.ListTaskContainers(),
+                new ApiReply.Ok<>(taskRuns ? List.of(RuleFixtures.localContainer("web", false)) : List.of()));
+        host.builder.receiveReports(new ManagerReportBuilder(sender)
+                .leader("m1")
+                .awaitsInGossip("m1")
+                .build());
+
+        assertThat(host.runSeconds(15).actionLog()).isEqualTo(actions);
+        assertThat(host.runSeconds(70).actionLog()).isEqualTo(actions);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10.0.0.4, restart-docker", "192.0.2.1, ''"})
+    void restartsManagerThatHasDroppedItselfUnlessAnUnknownPeerMayBeItself(String thirdPeer, String actions) {
+        host.gossipPeers = Set.of("10.0.0.2", "10.0.0.3", thirdPeer);
+
+        assertThat(host.runSeconds(60).actionLog()).isEqualTo(actions);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10.0.0.3, 1", "10.0.0.1, 0", "192.0.2.1, 0"})
+    void reportsWorkerThatHasDroppedItself(String secondPeer, int count) {
+        host.builder.withDocker(SwarmState.WORKER);
+        host.gossipPeers = Set.of("10.0.0.2", secondPeer);
+
+        assertThat(host.runSeconds(60).actionLog()).isEmpty();
+        assertThat(findings(FindingCode.NETWORK_BROKEN)).hasSize(count);
+    }
+
+    @Test
+    void restartsAgainAfterANewForce() {
+        host.gossipPeers = Set.of("10.0.0.1");
+        ManagerReportBuilder manager = new ManagerReportBuilder(2).leader("m1").awaitsInGossip("m1");
+        host.builder.receiveReports(manager.build());
+        host.runSeconds(100).builder.receiveReports(manager.forcedSecondsAgo(30).build());
+
+        assertThat(host.runSeconds(15).actionLog()).isEqualTo("restart-docker; restart-docker");
+    }
+
+    private Operation nextOperation() {
+        int earlier = host.executed.size();
+        for (int second = 0; second < 15 && host.executed.size() == earlier; second++) {
+            host.runSeconds(1);
+        }
+        return host.executed.get(earlier).operation();
+    }
+
+    private void returnWithPendingTask() {
+        giveUp().tasks
+                .add(new TaskBuilder("next", "db")
+                        .nodeId(null)
+                        .state(TaskState.PENDING)
+                        .updatedAt(host.now())
+                        .build());
+        endOldTask().runSeconds(60);
+        comeBack().runSeconds(5);
+    }
+
+    @Test
+    void requeuesStrandedTaskOnceAndRemovesItsConstraint() {
+        returnWithPendingTask();
+        assertThat(nextOperation()).isEqualTo(new Operation.Requeue("db", true));
+
+        host.tasks.set(
+                2,
+                new TaskBuilder("new", "db")
+                        .nodeId(null)
+                        .state(TaskState.PENDING)
+                        .updatedAt(host.now())
+                        .build());
+        host.otherServices = List.of(database()
+                .constraints("node.hostname==host4", SwarmService.REQUEUE_CONSTRAINT)
+                .build());
+        assertThat(nextOperation()).isEqualTo(new Operation.Requeue("db", false));
+
+        host.otherServices = List.of(database().build());
+        assertThat(host.runSeconds(300).actionLog()).isEqualTo(HELD_AND_RELEASED + "; requeue db; requeue db");
+    }
+
+    @Test
+    void pausesEarlyForTiedServiceBesideAnUntiedOne() {
+        host.tasks.add(new TaskBuilder("other", "cache").nodeId("m4").build());
+        host.otherServices = List.of(
+                database().build(), new ServiceBuilder("cache").withLocalData().build());
+        agentReports("db", "cache").runSeconds(20).builder.stopReports("a4");
+
+        assertThat(host.runSeconds(7).actionLog()).isEqualTo("pause host4");
+    }
+
+    @Test
+    void raisesNoErrorForTaskThatWaitsForItsPredecessor() {
+        giveUp().tasks
+                .add(new TaskBuilder("next", "db")
+                        .nodeId(null)
+                        .state(TaskState.PENDING)
+                        .build());
+
+        assertThat(comeBack().runSeconds(120).health().describeMissingTasks())
+                .containsExactly("db, starts once host4 takes tasks again");
+        assertThat(findings(FindingCode.SERVICES_DEGRADED)).isEmpty();
+    }
+
+    @Test
+    void leavesPendingTaskThatFitsNoNode() {
+        deploy(database().constraints("node.labels.gpu==yes"));
+        returnWithPendingTask();
+
+        assertThat(host.runSeconds(100).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @Test
+    void onlyNamesTheCureIfItWouldResumeAPausedUpdate() {
+        host.tasks.add(new TaskBuilder("other", "db").slot(2).build());
+        deploy(database().replicas(2).constraints().updating());
+        returnWithPendingTask();
+
+        assertThat(host.runSeconds(100).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(findings(FindingCode.SERVICES_DEGRADED))
+                .flatMap(Finding::remedy)
+                .containsExactly("docker service update --force db");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, start-service db", "true, ''"})
+    void restartsServiceWhoseNameIsLostOrNamesTheCure(boolean observe, String actions) {
+        if (observe) {
+            host.switchToObserveMode();
+        }
+        host.builder.stub(
+                new Query.CheckStandaloneContainers(),
+                List.of(CheckResult.ofService(CheckResult.Kind.SERVICE_NAME, "db", false, "lost")));
+
+        assertThat(findings(FindingCode.SERVICE_UNREACHED))
+                .flatMap(Finding::remedy)
+                .containsExactly("docker service update --force db");
+        assertThat(host.runSeconds(1).actionLog()).isEqualTo(actions);
+    }
+
+    @Test
+    void reportsSharedVolumeUnlessTheServiceAsksForIt() {
+        host.builder.stub(new Query.FindSharedVolumes(), Map.of("db", host.now()));
+        assertThat(findings(FindingCode.VOLUME_SHARED))
+                .map(Finding::text)
+                .containsExactly(
+                        "Two tasks of db have shared a volume. On host1, the new one started before the old one had ended. That can damage the data.");
+
+        deploy(database().startFirst());
+        assertThat(findings(FindingCode.VOLUME_SHARED)).isEmpty();
+    }
+}
