@@ -12,21 +12,10 @@ if command -v mvn >/dev/null; then exec mvn "$@"; fi
 name=apache-maven-$version
 cache=${MAVEN_USER_HOME:-$HOME/.m2}/wrapper
 
-download() (
-  url=https://archive.apache.org/dist/maven/maven-3/$version/binaries/$name-bin.tar.gz
-  [ -z "${MVNW_REPOURL:-}" ] || url=$MVNW_REPOURL/org/apache/maven/apache-maven/$version/$name-bin.tar.gz
-  mkdir -p "$cache"
-  work=$(mktemp -d "$cache/download.XXXXXX")
-  trap 'rm -rf -- "$work"' EXIT
-  echo "mvnw: downloading Maven $version" >&2
-  if ! { curl -fsSL -o "$work/archive" "$url" || wget -q -O "$work/archive" "$url"; }; then
-    echo "mvnw: the download with curl or wget failed. Install Maven, or set MVNW_REPOURL to a Maven repository." >&2
-    exit 1
-  fi
-  echo "$sha256  $work/archive" | sha256sum -c >/dev/null
-  tar -xzf "$work/archive" -C "$work"
-  mv "$work/$name" "$cache/"
-)
-
-[ -d "$cache/$name" ] || download
+url=https://archive.apache.org/dist/maven/maven-3/$version/binaries/$name-bin.tar.gz
+[ -z "${MVNW_REPOURL:-}" ] || url=$MVNW_REPOURL/org/apache/maven/apache-maven/$version/$name-bin.tar.gz
+[ -d "$cache/$name" ] || "$(dirname -- "$0")/.mvn/download" "$url" "$sha256" "$cache/$name" || {
+  echo "mvnw: install Maven, or set MVNW_REPOURL to a Maven repository." >&2
+  exit 1
+}
 exec "$cache/$name/bin/mvn" "$@"
