@@ -59,8 +59,8 @@
     <slf4j.version>2.0.20</slf4j.version>
     <typesafe-config.version>1.4.10</typesafe-config.version>
 
-    <!-- Tags of tests that don't run. The profiles add slow and e2e, and ./dev soak runs the others. -->
-    <holdfast.tests.left-out>slow,e2e,soak,attack</holdfast.tests.left-out>
+    <!-- Tags of tests that don't run. CONTRIBUTING.md says what each one needs. -->
+    <holdfast.tests.left-out>slow,built,browser,prometheus,e2e,soak,attack</holdfast.tests.left-out>
     <holdfast.tests.jvms>2</holdfast.tests.jvms>
     <holdfast.tests.options>-XX:+UseSerialGC -Xmn128m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</holdfast.tests.options>
     <!-- The agent's own compiler. The optimizing one costs more than it saves, except in modules with long simulations. -->
@@ -297,6 +297,12 @@
           <configuration>
             <argLine>@{argLine} ${holdfast.tests.options} ${holdfast.tests.compiler}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <!-- ./dev unpacks the lab's programs instead of installing them. -->
+            <environmentVariables>
+              <PATH>${maven.multiModuleProjectDirectory}/lab/target/bin:${env.PATH}:/usr/sbin:/sbin</PATH>
+              <!-- As the launcher sets it. Without a locale, Java rejects file names outside ASCII. -->
+              <LANG>C.UTF-8</LANG>
+            </environmentVariables>
             <!-- Tests wait more than they compute: two classes at a time, each JVM an island. -->
             <forkCount>${holdfast.tests.jvms}</forkCount>
           </configuration>
@@ -505,7 +511,7 @@
                 </goals>
                 <configuration>
                   <executable>sh</executable>
-                  <commandlineArgs>-c ".mvn/find-jdk >/dev/null || true"</commandlineArgs>
+                  <commandlineArgs>-c ".mvn/find-jdk --installed >/dev/null || true"</commandlineArgs>
                 </configuration>
               </execution>
             </executions>
@@ -532,7 +538,7 @@
     <profile>
       <id>coverage</id>
       <properties>
-        <holdfast.tests.left-out>e2e,soak,attack</holdfast.tests.left-out>
+        <holdfast.tests.left-out>built,browser,prometheus,e2e,soak,attack</holdfast.tests.left-out>
       </properties>
       <build>
         <plugins>

@@ -9,8 +9,8 @@ soak_summary=()
 soak_failures=()
 
 soak() {
-  if [ "${1:-}" = shop ]; then
-    soak_shop "${@:2}"
+  if [ "${1:-}" = chaos ]; then
+    soak_chaos "${@:2}"
     return
   fi
   local part=vrrp minutes='' engine='' seed=$((RANDOM * 32768 * 32768 + RANDOM * 32768 + RANDOM))
@@ -19,24 +19,16 @@ soak() {
       vrrp | fuzz | simulation | faults | keepalived | attack | swarm | week | ingress | arm64 | release) part=$1 ;;
       --minutes) minutes=$(positive "$1" "${2:-}") && shift || exit 2 ;;
       --seed) seed=$(positive "$1" "${2:-}") && shift || exit 2 ;;
-      --engine)
-        case ${2:-} in
-          trixie | sid) engine=$2 && shift ;;
-          *)
-            say "dev: --engine takes trixie or sid, not '${2:-}'"
-            exit 2
-            ;;
-        esac
-        ;;
+      --engine) engine=$(release_name "${2:-}") && shift || exit 2 ;;
       *)
-        say "dev: soak knows vrrp, fuzz, simulation, faults, keepalived, attack, swarm, shop, week, ingress, arm64, release, --minutes N, --seed N and --engine RELEASE, not '$1'"
+        say "dev: soak knows vrrp, fuzz, simulation, faults, keepalived, attack, swarm, chaos, week, ingress, arm64, release, --minutes N, --seed N and --engine RELEASE, not '$1'"
         exit 2
         ;;
     esac
     shift
   done
   if [ -n "$engine" ] && [ "$part" != swarm ]; then
-    say "dev: --engine is for soak swarm alone"
+    say "dev: --engine is for soak swarm and soak chaos"
     exit 2
   fi
   case $part in
@@ -74,6 +66,11 @@ positive() {
       ;;
     *) printf '%s\n' "$2" ;;
   esac
+}
+
+release_name() {
+  [[ $1 == trixie || $1 == sid ]] || die "--engine takes trixie or sid, not '$1'"
+  printf '%s\n' "$1"
 }
 
 # Prints MODULE CLASS METHOD of every fuzz test.
@@ -148,6 +145,7 @@ soak_faults() {
   local end=$((SECONDS + $1 * 60)) rounds=0 ran log status
   release_tools
   tools debootstrap:debootstrap ansible-playbook:ansible-core
+  setup_browser
   unpack_shop
   deploy/common/unpack-debian "$native" "$root/target/debian/ntfy" ntfy
   say "dev: building Holdfast"
@@ -225,12 +223,19 @@ soak_week() {
 }
 
 # It has options and a summary of its own.
-soak_shop() {
+soak_chaos() {
+  local engine='' engine_root='' options=()
+  while [ $# -gt 0 ]; do
+    if [ "$1" = --engine ]; then engine=$(release_name "${2:-}") && shift || exit 2; else options+=("$1"); fi
+    shift
+  done
   setup lab
   unpack_shop
+  mkdir -p "$soak_logs"
+  [ -z "$engine" ] || engine_root=$(engine_root "$engine") || die "the engine of $engine cannot be had; see above"
   say "dev: building Holdfast"
   build lab
-  lab_main dev.holdfast.lab.shop.ShopSoak "$@"
+  lab_main -Dholdfast.engine.root="$engine_root" dev.holdfast.lab.chaos.ChaosSoak "${options[@]}"
 }
 
 # Prints the folder of an unpacked Debian release with its Docker engine, and makes it first if need be.
@@ -264,7 +269,7 @@ unpack_debian() {
 soak_ingress() {
   local machine=$root/lab/target/engines/machine log=$soak_logs/ingress.log table=$soak_logs/ingress.txt status=0
   [ "$(uname -m)" = x86_64 ] || die "soak ingress emulates an x86-64 machine, for what is built here: this one is $(uname -m)"
-  tools qemu-system-x86_64:qemu-system-x86 mke2fs:e2fsprogs
+  tools qemu-system-x86_64:qemu-system-x86
   say "dev: building Holdfast"
   build lab
   [ -e "$machine/disk" ] || make_machine "$machine" || die "the emulated machine cannot be made; see above"
@@ -282,7 +287,7 @@ soak_ingress() {
 
 soak_arm64() {
   local log=$soak_logs/arm64.log table=$soak_logs/arm64.txt status=0 deb
-  tools qemu-system-aarch64:qemu-system-arm mmdebstrap:mmdebstrap mke2fs:e2fsprogs depmod:kmod cpio:cpio xz:xz-utils
+  tools qemu-system-aarch64:qemu-system-arm mmdebstrap:mmdebstrap depmod:kmod cpio:cpio xz:xz-utils
   build
   image_for arm64
   deb=$(XZ_LEVEL=0 pack deb "$soak_logs")

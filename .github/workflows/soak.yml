@@ -16,7 +16,7 @@ jobs:
       fail-fast: false
       matrix:
         # swarm has the whole matrix, with the trials of data, of public stacks and of a cut-off worker.
-        part: [fuzz, simulation, faults, keepalived, attack, shop, week, swarm]
+        part: [fuzz, simulation, faults, keepalived, attack, chaos, week, swarm]
     steps:
       - uses: actions/checkout@v5
         with:
@@ -25,10 +25,8 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - name: Let the lab use the runner's Compose, and Debian's packages
-        run: |
-          sudo ln -sf /usr/libexec/docker/cli-plugins/docker-compose /usr/local/bin/
-          sudo apt-get update && sudo apt-get install -y debian-archive-keyring
+      - name: Let the lab use Debian's packages
+        run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring
       - run: sudo --preserve-env=JAVA_HOME ./dev soak ${{ matrix.part }}
       - uses: actions/upload-artifact@v4
         if: failure() || cancelled()

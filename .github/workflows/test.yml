@@ -49,9 +49,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - name: Let the lab use the runner's Compose
-        run: sudo ln -sf /usr/libexec/docker/cli-plugins/docker-compose /usr/local/bin/
-      - run: sudo --preserve-env=JAVA_HOME ./dev test
+      - run: sudo --preserve-env=JAVA_HOME,CI ./dev test
       - uses: actions/upload-artifact@v4
         if: failure()
         with:

@@ -40,6 +40,18 @@ final class Command {
         }
     }
 
+    /** Prepares a process that knows nothing of the caller's Docker: not its host, contexts, proxies or logins. */
+    static ProcessBuilder builder(List<String> command, Path folder) {
+        ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
+        builder.environment().keySet().removeIf(name -> name.startsWith("DOCKER_") || name.startsWith("COMPOSE_"));
+        builder.environment()
+                .put(
+                        "DOCKER_CONFIG",
+                        Path.of("target/docker-config").toAbsolutePath().toString());
+        builder.environment().put("TZ", "UTC");
+        return builder;
+    }
+
     static Output run(String... command) {
         return run(Await.LIMIT, List.of(command));
     }
@@ -49,10 +61,7 @@ final class Command {
     }
 
     static Output run(Duration limit, List<String> command, Path folder) {
-        ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
-        // A DOCKER_HOST of the caller must never lead a lab host to the caller's engine.
-        builder.environment().remove("DOCKER_HOST");
-        builder.environment().put("TZ", "UTC");
+        ProcessBuilder builder = builder(command, folder);
         try {
             Process process = builder.start();
             process.getOutputStream().close();

@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -46,12 +47,16 @@ public final class Dockerd implements AutoCloseable {
             .filter(path -> !path.isBlank())
             .map(path -> Path.of(path).toAbsolutePath());
 
+    /** Hides the sockets, settings, plug-ins and keys of this machine's own Docker. */
+    private static final String OWN_FOLDERS =
+            "mount -t tmpfs tmpfs /run && { [ ! -d /etc/docker ] || mount -t tmpfs tmpfs /etc/docker; }";
+
     private static final String RESTART_SCRIPT = "restart.sh";
 
     private final Host host;
     private final Path folder;
     private final Path socket;
-    private final List<LabProcess> runs = new ArrayList<>();
+    private final List<LabProcess> runs = new CopyOnWriteArrayList<>();
 
     private Dockerd(Host host) {
         this.host = host;
@@ -89,12 +94,13 @@ public final class Dockerd implements AutoCloseable {
         // An engine gives up if containerd needs over 15 s to start. Like systemd, the shell then starts it again.
         String name = "dockerd" + (runs.size() + 1);
         String script = """
-                %3$s && hostname %4$s && rm -rf %1$s/pid %1$s/exec || exit
+                %3$s && hostname %4$s && rm -rf %1$s/pid %1$s/exec %1$s/restart %1$s/stop || exit
                 while :; do
                   %5$s --debug --data-root %1$s/data --exec-root %1$s/exec -H unix://%1$s/docker.sock \
                     --pidfile %1$s/pid --cgroup-parent /%2$s --exec-opt native.cgroupdriver=cgroupfs &
                   wait $!
                   status=$?
+                  [ -e %1$s/stop ] && exit $status
                   rm %1$s/restart 2>/dev/null && continue
                   [ $status = 1 ] && [ $((failures += 1)) -le 5 ] && sleep 2 &&
                     tail -n 10 %6$s | grep -q 'timeout waiting for containerd' || exit $status
@@ -102,7 +108,7 @@ public final class Dockerd implements AutoCloseable {
                 """.formatted(
                         folder,
                         lab.cgroup(),
-                        ROOT.map(this::mountsAround).orElse("mount -t tmpfs tmpfs /run"),
+                        ROOT.map(this::mountsAround).orElse(OWN_FOLDERS),
                         host.name(),
                         PROGRAM.map(path -> "PATH='%s':$PATH '%s'".formatted(path.getParent(), path))
                                 .orElse("dockerd"),
@@ -131,7 +137,7 @@ public final class Dockerd implements AutoCloseable {
                 mount --bind %1$s %1$s && for kernel in proc sys dev; do mount --rbind /$kernel %1$s/$kernel; done &&
                 mount -t tmpfs tmpfs %1$s/run && mount -t tmpfs tmpfs %1$s/tmp &&
                 mkdir -p %1$s%2$s && mount --bind %2$s %1$s%2$s &&
-                cd %1$s && pivot_root . mnt && cd / && umount -l /mnt""".formatted(root, host.folder());
+                cd %1$s && pivot_root . mnt && cd / && umount -l /mnt/proc /mnt/sys /mnt/dev""".formatted(root, host.folder());
     }
 
     /** Waits until the engine answers and has the test image. */
@@ -168,7 +174,7 @@ public final class Dockerd implements AutoCloseable {
             if (!Files.exists(root)) {
                 Files.createDirectories(root.resolve("bin"));
                 WebPages.write(root);
-                Path busybox = Path.of(Command.run("sh", "-c", "PATH=$PATH:/usr/sbin command -v busybox")
+                Path busybox = Path.of(Command.run("sh", "-c", "command -v busybox")
                         .orThrow()
                         .out()
                         .strip());
@@ -225,8 +231,34 @@ public final class Dockerd implements AutoCloseable {
 
     /** Shuts the engine down in order, as {@code systemctl stop docker} does. */
     public void stop() {
+        // As in systemd, a stop cancels a restart that is under way.
+        host.write("engine/stop", "");
         signalEngine("TERM");
         process().awaitExit(Await.LIMIT);
+    }
+
+    /** Ends only the daemon with this signal, and has it started again as systemd would. Does not wait. */
+    public void restartDaemon(String signal) {
+        host.write("engine/restart", "");
+        signalEngine(signal);
+    }
+
+    /** Sends a signal to the engine and to every process of its containers. */
+    public void signalWithContainers(String signal) {
+        List<String> command = new ArrayList<>(List.of("kill", "-s", signal, "--"));
+        // The namespace's first process is left out, because unshare would stop along with it.
+        firstProcess().flatMap(ProcessHandle::descendants).forEach(each -> command.add(Long.toString(each.pid())));
+        // It fails if one of them has just ended.
+        Command.run(Await.LIMIT, command);
+    }
+
+    /** Returns the path under which an engine finds a file of this machine. */
+    public static String pathOf(Path file) {
+        try {
+            return ROOT.isPresent() ? "/mnt" + file.toRealPath() : file.toString();
+        } catch (IOException e) {
+            throw new LabException(file + " is missing", e);
+        }
     }
 
     /** Kills the engine with its containers at once. */
@@ -246,20 +278,23 @@ public final class Dockerd implements AutoCloseable {
 
     /** The process id of {@code dockerd} itself. */
     public long pid() {
-        return onlyChildOf(onlyChildOf(process().pid()));
+        return Await.value(
+                "the daemon of " + host,
+                Await.LIMIT,
+                () -> firstProcess()
+                        .flatMap(ProcessHandle::children)
+                        .filter(child -> child.info().commandLine().orElse("").contains("--data-root"))
+                        .map(ProcessHandle::pid)
+                        .findFirst()
+                        .orElse(null));
+    }
+
+    private Stream<ProcessHandle> firstProcess() {
+        return ProcessHandle.of(process().pid()).stream().flatMap(ProcessHandle::children);
     }
 
     private void signalEngine(String signal) {
         Command.run("kill", "-s", signal, "--", Long.toString(pid())).orThrow();
-    }
-
-    private static long onlyChildOf(long pid) {
-        return ProcessHandle.of(pid)
-                .flatMap(handle -> handle.children()
-                        .filter(child -> !child.info().command().orElse("").endsWith("containerd-shim-runc-v2"))
-                        .findFirst())
-                .orElseThrow(() -> new LabException("process " + pid + " has no child"))
-                .pid();
     }
 
     /** The host it runs on. */

@@ -21,15 +21,15 @@ public final class Examples {
                 engine -> makeImage(engine, "nginx", NGINX_IMAGE, "-c 'CMD [\"nginx\", \"-g\", \"daemon off;\"]'"));
         shell(
                 engines.getFirst(),
-                "IMAGE=" + NGINX_IMAGE + " docker stack deploy --resolve-image never -c "
-                        + file("examples/nginx/stack.yaml") + " site");
+                "IMAGE=" + NGINX_IMAGE + " docker stack deploy --resolve-image never -c '"
+                        + file("examples/nginx/stack.yaml") + "' site");
         engines.forEach(Examples::awaitHealthy);
     }
 
     /** Starts the name server with Compose, and waits until it is healthy. */
     public static void composeDnsmasq(Dockerd engine) {
         makeImage(engine, "dnsmasq", "example-dnsmasq", "");
-        shell(engine, "docker-compose -f " + file("examples/dnsmasq/compose.yaml") + " up -d --no-build");
+        shell(engine, "docker-compose -f '" + file("examples/dnsmasq/compose.yaml") + "' up -d --no-build");
         awaitHealthy(engine);
     }
 
@@ -59,7 +59,7 @@ public final class Examples {
     static void makeImage(Dockerd engine, String program, String image, String options) {
         shell(engine, """
             cp -a engine/root %1$s && cd %1$s
-            program=$(PATH=$PATH:/usr/sbin:%4$s command -v %1$s)
+            program=$(command -v %1$s)
             cp "$program" bin
             cp -L --parents $(ldd "$program" | grep -o '/[^ ]*') .
             ln -s busybox bin/wget
@@ -68,7 +68,7 @@ public final class Examples {
             printf 'root:x:0:0::/:\\nnobody:x:65534:65534::/:\\n' >etc/passwd
             printf 'root:x:0:\\nnogroup:x:65534:\\n' >etc/group
             tar -c . | docker import %3$s - %2$s
-            """.formatted(program, image, options, file("lab/target/nginx/usr/sbin")));
+            """.formatted(program, image, options));
     }
 
     static void shell(Dockerd engine, String script) {

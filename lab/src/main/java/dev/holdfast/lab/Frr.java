@@ -1,9 +1,14 @@
 package dev.holdfast.lab;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,11 +23,16 @@ import java.util.Locale;
  * takes that card's carrier away ("protodown") while the virtual router is not Master. {@link Host#holds} knows that.
  */
 public final class Frr implements AutoCloseable {
-    /** Not on the PATH: the package wants them to be started by its own service. */
-    private static final Path PROGRAMS = Path.of("/usr/lib/frr");
-
-    /** The user that the package makes, and its programs change to. */
-    private static final String USER = "frr:frr";
+    /**
+     * The package is only unpacked, so its user and groups are missing. The programs run as root, which they accept if
+     * it is in their groups, and keep their state in folders of their own.
+     */
+    private static final String AS_ROOT = """
+            printf 'root:x:0:\\nfrrvty:x:1:root\\n' >"$0/group" && mount --bind "$0/group" /etc/group &&
+            for own in /run /var/lib /var/tmp; do
+              case $0:$(command -v "$1") in *$own/*) ;; *) mount -t tmpfs tmpfs $own ;; esac
+            done && exec "$@" --user=root --group=root
+            """;
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -87,13 +97,8 @@ public final class Frr implements AutoCloseable {
 
     /**
      * Makes the network card it needs, as new, starts it and waits until it is Backup or Master.
-     *
-     * @throws LabException if it is not installed
      */
     public static Frr start(Host host, VirtualRouter router) {
-        if (!Files.isExecutable(PROGRAMS.resolve("vrrpd"))) {
-            throw new LabException(PROGRAMS.resolve("vrrpd") + " is missing (package frr)");
-        }
         makeCard(host, router);
         String run = "frr" + System.nanoTime();
         Path folder = host.folder().resolve(run);
@@ -104,7 +109,6 @@ public final class Frr implements AutoCloseable {
         }
         host.write(run + "/zebra.conf", "log stdout debugging\n");
         host.write(run + "/vrrpd.conf", router.config(host.interfaceName()));
-        Command.run("chown", "-R", USER, folder.toString()).orThrow();
 
         LabProcess zebra = launch(host, run, folder, "zebra");
         // A vrrpd that finds no zebra tries again after ten seconds only.
@@ -120,7 +124,13 @@ public final class Frr implements AutoCloseable {
     private static LabProcess launch(Host host, String run, Path folder, String program) {
         return host.start(
                 run + "-" + program,
-                PROGRAMS.resolve(program).toString(),
+                "unshare",
+                "--mount",
+                "sh",
+                "-c",
+                AS_ROOT,
+                folder.toString(),
+                program,
                 "--config_file=" + folder.resolve(program + ".conf"),
                 "--pid_file=" + folder.resolve(program + ".pid"),
                 "--vty_socket=" + folder,
@@ -152,15 +162,28 @@ public final class Frr implements AutoCloseable {
 
     /** What {@code show vrrp json} tells about the virtual router and its family; missing while it does not answer. */
     private JsonNode shown() {
-        Command.Output answer =
-                Command.run("vtysh", "--vty_socket", folder.toString(), "-d", "vrrpd", "-c", "show vrrp json");
-        if (!answer.ok()) {
+        try {
+            return JSON.readTree(vty("show vrrp json")).path(0).path(router.isIpv6() ? "v6" : "v4");
+        } catch (IOException e) {
             return JSON.missingNode();
         }
-        try {
-            return JSON.readTree(answer.out()).path(0).path(router.isIpv6() ? "v6" : "v4");
-        } catch (JsonProcessingException e) {
-            throw new LabException("not JSON from FRR of " + host + ": " + answer.out(), e);
+    }
+
+    /** Sends commands as vtysh does, which itself needs its PAM file installed. Returns the last answer. */
+    private String vty(String... commands) throws IOException {
+        try (SocketChannel socket = SocketChannel.open(UnixDomainSocketAddress.of(folder.resolve("vrrpd.vty")))) {
+            InputStream in = new BufferedInputStream(Channels.newInputStream(socket));
+            StringBuilder answer = new StringBuilder();
+            for (String command : commands) {
+                socket.write(StandardCharsets.UTF_8.encode(command + "\0"));
+                answer.setLength(0);
+                for (int next = in.read(); next > 0; next = in.read()) {
+                    answer.append((char) next);
+                }
+                // An answer ends with three zeros and a status.
+                in.skipNBytes(3);
+            }
+            return answer.toString();
         }
     }
 
@@ -189,18 +212,16 @@ public final class Frr implements AutoCloseable {
      * gone before zebra has read that it should, and the address stays in use.
      */
     public void stop() {
-        host.exec(
-                "vtysh",
-                "--vty_socket",
-                folder.toString(),
-                "-d",
-                "vrrpd",
-                "-c",
-                "configure terminal",
-                "-c",
-                "interface " + host.interfaceName(),
-                "-c",
-                "vrrp " + router.id() + " shutdown");
+        try {
+            vty(
+                    "enable",
+                    "configure terminal",
+                    "interface " + host.interfaceName(),
+                    "vrrp " + router.id() + " shutdown",
+                    "end");
+        } catch (IOException e) {
+            throw new LabException("FRR of " + host + " does not answer", e);
+        }
         Await.until(
                 "the addresses of FRR of " + host + " to be out of use",
                 Await.LIMIT,

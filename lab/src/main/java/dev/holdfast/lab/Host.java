@@ -199,6 +199,17 @@ public final class Host {
     private List<String> inside(List<String> command) {
         // Not "ip netns exec": that remounts /sys and hides the cgroups from an engine.
         List<String> full = new ArrayList<>(List.of("nsenter", "--net=" + namespacePath(), "--"));
+        if (Files.exists(Path.of("/run/docker.sock"))) {
+            // An agent would take this machine's Docker for that of its host, and might act on its Swarm.
+            full.addAll(List.of(
+                    "unshare",
+                    "--mount",
+                    "--propagation=slave",
+                    "sh",
+                    "-c",
+                    "mount -t tmpfs tmpfs /run && exec \"$@\"",
+                    "sh"));
+        }
         full.addAll(command);
         return full;
     }

@@ -44,10 +44,7 @@ public final class LabProcess implements AutoCloseable {
     static LabProcess start(String name, List<String> command, Path folder, Path logFile, List<String> environment) {
         List<String> inSession = new ArrayList<>(List.of("setsid"));
         inSession.addAll(command);
-        ProcessBuilder builder =
-                new ProcessBuilder(inSession).directory(folder.toFile()).redirectErrorStream(true);
-        builder.environment().remove("DOCKER_HOST");
-        builder.environment().put("TZ", "UTC");
+        ProcessBuilder builder = Command.builder(inSession, folder).redirectErrorStream(true);
         for (String entry : environment) {
             int equals = entry.indexOf('=');
             builder.environment().put(entry.substring(0, equals), entry.substring(equals + 1));

@@ -104,6 +104,14 @@ public final class PageReader implements AutoCloseable {
         return last != null && last.getValue().good();
     }
 
+    /** Whether a reading that began in this time brought the page. */
+    public boolean succeededBetween(Instant from, Instant to) {
+        return readings.values().stream()
+                .anyMatch(reading -> reading.good()
+                        && reading.begun().isAfter(from)
+                        && reading.begun().isBefore(to));
+    }
+
     /** How long it went without the page among the readings that began in this time. */
     public Outage without(Instant from, Instant to) {
         List<Reading> asked = new ArrayList<>(readings.values());

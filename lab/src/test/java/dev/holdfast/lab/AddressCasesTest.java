@@ -243,7 +243,7 @@ class AddressCasesTest {
     private void deploy(String program, int port, String arguments, String config) {
         List<String> options = new ArrayList<>(List.of(
                 "--mode=global", "--stop-signal=KILL", "--publish=mode=host,published=" + port + ",target=" + port));
-        Path unpacked = Examples.file("lab/target/" + program).normalize();
+        Path unpacked = Examples.file("lab/target/tools/" + program).normalize();
         Stream.of(Path.of("/usr"), Path.of("/lib"), Path.of("/lib64"), unpacked)
                 .filter(Files::exists)
                 .forEach(folder -> options.add("--mount=type=bind,readonly,source=" + folder + ",target=" + folder));

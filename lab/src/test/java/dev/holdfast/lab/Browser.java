@@ -29,7 +29,7 @@ import java.util.function.Function;
  */
 final class Browser implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final Path PROGRAM = Path.of("/usr/bin/chromium");
+
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final OutputStream commands;
@@ -45,18 +45,13 @@ final class Browser implements AutoCloseable {
         Path out = folder.resolve("devtools-out");
         Command.run("mkfifo", in.toString(), out.toString()).orThrow();
         process = starter.apply(List.of("sh", "-c", """
-            exec %s --headless --no-sandbox --disable-gpu --disable-quic --no-first-run \
+            exec chromium --headless --no-sandbox --disable-gpu --disable-quic --no-first-run \
             --disable-background-networking --disable-component-update --disable-sync --disable-dev-shm-usage \
             --user-data-dir=%s/chromium --remote-debugging-pipe about:blank 3<%s 4>%s
-            """.formatted(PROGRAM, folder, in, out)));
+            """.formatted(folder, in, out)));
         commands = new FileOutputStream(in.toFile());
         answers = new BufferedInputStream(new FileInputStream(out.toFile()));
         Thread.ofPlatform().daemon().name("lab-browser").start(this::read);
-    }
-
-    /** Whether there is one on this machine. */
-    static boolean isInstalled() {
-        return Files.isExecutable(PROGRAM);
     }
 
     /** Starts one with an empty page. */

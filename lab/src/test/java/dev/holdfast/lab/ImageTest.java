@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is shipped is what the documents say is shipped. */
-@Tag("e2e")
+@Tag("built")
 class ImageTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Path IMAGE = AgentProcess.executable().getParent().getParent();
@@ -168,6 +168,7 @@ class ImageTest {
 
     /** It needs parts of the JDK that nothing else does. */
     @Test
+    @Tag("e2e")
     void honoursUsersLogbackXml() throws IOException {
         try (Lab lab = Lab.create("image")) {
             Host host = lab.host("node");
@@ -195,6 +196,7 @@ class ImageTest {
     }
 
     @Test
+    @Tag("e2e")
     void loadsMostClassesFromStartCache() throws IOException {
         try (Lab lab = Lab.create("image")) {
             Host host = lab.host("node");
@@ -224,6 +226,7 @@ class ImageTest {
     }
 
     @Test
+    @Tag("e2e") // The full training needs namespaces.
     void startCacheHasTheClassesThatReadASwarm() throws IOException {
         ProcessBuilder java = new ProcessBuilder(AgentProcess.executable().toString());
         java.environment().put("HOLDFAST_JAVA_OPTS", "-XX:+PrintSharedArchiveAndExit");
@@ -235,6 +238,7 @@ class ImageTest {
 
     /** Track scripts and hooks use {@code pgrep -f} and {@code pkill -f} with such names. */
     @Test
+    @Tag("e2e")
     void commandLineNamesNoOtherProgram() throws IOException {
         try (Lab lab = Lab.create("image")) {
             Host host = lab.host("node");

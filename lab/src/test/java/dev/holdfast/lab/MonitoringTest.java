@@ -17,13 +17,14 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** What lies in deploy/ for Prometheus and Grafana, with a real Prometheus and real agents. */
-@EndToEnd
+@Tag("prometheus")
 @Execution(ExecutionMode.CONCURRENT)
 class MonitoringTest {
     private static final Path RULES =
@@ -102,6 +103,7 @@ class MonitoringTest {
     }
 
     @Test
+    @EndToEnd
     void alertsFireAndClearAndDashboardQueriesFindData(Lab lab) throws IOException {
         Host a = lab.host("a");
         Host b = lab.host("b");

@@ -27,14 +27,12 @@ final class Prometheus {
     }
 
     /**
-     * A program of Debian's package: on the PATH, or where {@code ./dev test} unpacks it.
+     * A program of Debian's package: on the PATH, where {@code ./dev test} puts it.
      *
-     * @throws LabException if it is in neither place
+     * @throws LabException if it is missing
      */
     static Path program(String name) {
-        Stream<Path> folders = Stream.concat(
-                Stream.of(System.getenv("PATH").split(":", -1)).map(Path::of),
-                Stream.of(Path.of("target/prometheus/usr/bin").toAbsolutePath()));
+        Stream<Path> folders = Stream.of(System.getenv("PATH").split(":", -1)).map(Path::of);
         return folders.map(folder -> folder.resolve(name))
                 .filter(Files::isExecutable)
                 .findFirst()

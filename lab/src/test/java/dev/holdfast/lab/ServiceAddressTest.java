@@ -152,15 +152,13 @@ class ServiceAddressTest {
                         LIMIT,
                         () -> engine.docker("ps", "-q", "--filter=name=rival").isBlank()));
 
-        if (Browser.isInstalled()) {
-            try (Browser browser = Browser.start(manager.host())) {
-                browser.open("http://127.0.0.1:9651/");
-                Await.until(
-                        "the address on the page",
-                        LIMIT,
-                        () -> Stream.of(ADDRESS, Examples.NGINX, "m1, m2 and w1")
-                                .allMatch(browser.text("#addresses")::contains));
-            }
+        try (Browser browser = Browser.start(manager.host())) {
+            browser.open("http://127.0.0.1:9651/");
+            Await.until(
+                    "the address on the page",
+                    LIMIT,
+                    () -> Stream.of(ADDRESS, Examples.NGINX, "m1, m2 and w1")
+                            .allMatch(browser.text("#addresses")::contains));
         }
 
         // Each of up to three moves can cut the request that is under way.

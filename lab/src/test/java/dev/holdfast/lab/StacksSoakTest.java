@@ -121,10 +121,12 @@ class StacksSoakTest {
     /** The engines, in their own mount namespaces, share a plain folder. The agents see a Gluster mount without a server there. */
     private static void mountNas(SwarmTrial trial) throws Exception {
         Path nas = Files.createDirectory(trial.lab().folder().resolve("nas"));
-        shell(
-                trial,
-                trial.manager(1),
-                "mount -i -t fuse.glusterfs -o fd=3,rootmode=40000,user_id=0,group_id=0 nas $NAS 3<>/dev/fuse");
+        Command.run(
+                        "sh",
+                        "-c",
+                        "mount -i -t fuse.glusterfs -o fd=3,rootmode=40000,user_id=0,group_id=0 nas $0 3<>/dev/fuse",
+                        nas.toString())
+                .orThrow();
         trial.lab().closeWithLab(() -> Command.run("umount", "-l", nas.toString()));
     }
 

@@ -1,7 +1,6 @@
 package dev.holdfast.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -31,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The page in each state of {@code page-states.conf}, without a lab; {@code ./dev screenshots} runs it for its pictures. */
-@Tag("soak")
+@Tag("browser")
 class StatusPageStatesTest {
     private static final Path PICTURES = Path.of("target/status-page");
     private static final Duration SOON = Duration.ofSeconds(30);
@@ -79,7 +78,7 @@ class StatusPageStatesTest {
 
     @Test
     void rendersEachStateAtAnyWidth(@TempDir Path folder) throws Exception {
-        assumeTrue(Browser.isInstalled(), "there is no Chromium here");
+
         Config states = ConfigFactory.parseResources(getClass(), "page-states.conf")
                 .resolve()
                 .getConfig("states");
@@ -108,7 +107,9 @@ class StatusPageStatesTest {
                         assertThat(browser.evaluate("document.documentElement.scrollWidth <= innerWidth"))
                                 .as(name + " fits into " + width + " pixels")
                                 .isEqualTo("true");
-                        browser.picture(PICTURES.resolve(name + "-" + width + "-" + scheme + ".png"));
+                        if (Boolean.getBoolean("holdfast.screenshots")) {
+                            browser.picture(PICTURES.resolve(name + "-" + width + "-" + scheme + ".png"));
+                        }
                     }
                 }
             }

@@ -1,7 +1,6 @@
 package dev.holdfast.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.lab.Router.Mode;
 import java.time.Duration;
@@ -13,9 +12,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The page as a browser shows it. Chromium is large, so this is no part of a usual test run. */
+/** The page as a browser shows it. */
 @EndToEnd
-@Tag("soak")
+@Tag("browser")
 class StatusPageTest {
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final String EVIL = LyingAgent.EVIL;
@@ -30,9 +29,10 @@ class StatusPageTest {
 
     /** Whoever looks at the address that moves has a stream to the host that is gone, and nobody tells the browser so. */
     @ParameterizedTest
+    @Tag("soak")
     @EnumSource(names = {"V2_MULTICAST", "V3_FAST"})
     void reconnectsThroughVirtualAddressWithinTwoSeconds(Mode mode, Lab lab) throws Exception {
-        assumeTrue(Browser.isInstalled(), "there is no Chromium here");
+
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host viewer = lab.host("viewer");
@@ -58,7 +58,7 @@ class StatusPageTest {
 
     @Test
     void showsFailoverLiveFromAnyHostAndEscapesNames(Lab lab) throws Exception {
-        assumeTrue(Browser.isInstalled(), "there is no Chromium here");
+
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host c = lab.host("c");

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -72,26 +71,6 @@ class SwarmMatrixSoakTest {
     @MethodSource("quorumLosses")
     void healsLostQuorumOnceAndRejoinsAll(QuorumLoss back, int managers, Lab lab) throws Exception {
         run("quorum lost, hosts return " + back.text, lab, Setup.of(managers).withWorkers(1), back);
-    }
-
-    /** m2 joined through m1. If it returns first, it fails to join again, and its engine says "error" from then on. */
-    @Test
-    void managerThatReturnedWithErrorHealsNextLoss(Lab lab) throws Exception {
-        run("quorum lost twice, the second survivor reports an old error", lab, Setup.of(3), trial -> {
-            Dockerd second = trial.manager(2);
-            Supplier<String> state =
-                    () -> second.get("/info").at("/Swarm/LocalNodeState").asText();
-            QuorumLoss.loseForGood(trial, List.of(trial.manager(1), second));
-            second.host().link().restore();
-            Await.untilEqual("the state of m2", SwarmTrial.REUNION, state, "error");
-            trial.assertRecovered(trial.manager(1).host().link().restore());
-            trial.agent(second).awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
-            trial.waitOutHold();
-            assertThat(state.get()).isEqualTo("error");
-
-            QuorumLoss.loseForGood(trial, trial.managersBut(List.of(second)));
-            trial.assertForces(2);
-        });
     }
 
     /** As above, but m1 stays away. A broken node leaves without stopping its tasks. */

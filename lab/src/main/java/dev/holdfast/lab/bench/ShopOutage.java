@@ -2,6 +2,7 @@ package dev.holdfast.lab.bench;
 
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.shop.FailoverTool;
+import dev.holdfast.lab.shop.Orders;
 import dev.holdfast.lab.shop.ShopEvent;
 import dev.holdfast.lab.shop.ShopResult;
 import dev.holdfast.lab.shop.ShopTrial;
@@ -11,7 +12,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -20,8 +20,6 @@ import java.util.function.Function;
  */
 record ShopOutage(ShopEvent event) implements Figure {
     private static final Duration OUTAGE = Duration.ofMinutes(3);
-    /** The script runs only on a host that becomes MASTER. */
-    private static final int ROUND_THAT_LOSES_THE_MASTER = 1;
 
     private static final List<FailoverTool> BASELINES = List.of(FailoverTool.KEEPALIVED, FailoverTool.SCRIPT);
     private static final String SILENT = "a store did not answer in the end";
@@ -49,13 +47,11 @@ record ShopOutage(ShopEvent event) implements Figure {
             without(Store.POSTGRES));
 
     private static Reading lost(ShopResult result) {
-        int lost = result.sum(outcome -> outcome.writes().lost());
+        int lost = result.sum(Orders.Count::lost);
         if (result.stores().size() < Store.values().length) {
             return lost == 0 ? Reading.none(SILENT) : Reading.of(lost).noting("at least: " + SILENT);
         }
-        return Reading.of(lost)
-                .noting("of %d acknowledged"
-                        .formatted(result.sum(outcome -> outcome.writes().acknowledged())));
+        return Reading.of(lost).noting("of %d acknowledged".formatted(result.sum(Orders.Count::acknowledged)));
     }
 
     private static Line without(Store store) {
@@ -106,8 +102,7 @@ record ShopOutage(ShopEvent event) implements Figure {
 
     private ShopResult trial(FailoverTool tool) {
         try (Lab lab = Lab.create("bench")) {
-            return ShopTrial.run(
-                    lab, new ShopTrial.Setup(event, tool, ROUND_THAT_LOSES_THE_MASTER, false, Optional.of(OUTAGE)));
+            return ShopTrial.run(lab, event, tool, OUTAGE);
         }
     }
 }

@@ -57,7 +57,7 @@ final class Story {
         client = lab.host("client");
         timeline.event("They are a Swarm of three managers. A small shop starts in it.");
         Swarm.createNetwork(engines.getFirst(), Shop.NETWORK);
-        Shop.open(engines, new Shop.Layout(engines.get(1), engines.get(1), engines.get(2)));
+        Shop.open(engines, new Shop.Layout(engines.get(1), engines.get(1), engines.getFirst()));
         timeline.event("The shop runs: web on each host, one catalog, and redis and postgres with a volume each.");
         timeline.event("A constraint ties postgres to its host. As in many stack files, redis has none.");
 
@@ -116,10 +116,12 @@ final class Story {
 
     private void pullCable() {
         timeline.chapter("2. A cable is pulled");
-        Host holder = machines.awaitHolder();
+        Dockerd database = engines.getFirst();
+        Host holder = database.host();
+        String has = machines.awaitHolder().equals(holder) ? "postgres and " + VIP : "postgres";
         int earlier = messages.size();
         Instant pulled = holder.link().unplug();
-        timeline.event(holder + " has " + VIP + ", and loses its cable.");
+        timeline.event(holder + " has " + has + ", and loses its cable.");
         String next = awaitPage(WebPages.NAME, host -> !host.equals(holder.name()));
         timeline.event(next + " answers at " + VIP + ", " + since(pulled) + " later.");
         Await.until(
@@ -127,13 +129,29 @@ final class Story {
                 LIMIT,
                 () -> messages.stream().skip(earlier).anyMatch(Message::urgent));
 
+        Await.until(
+                "Swarm to give " + holder + " up",
+                LIMIT,
+                () -> Swarm.nodes(engines.getLast()).stream()
+                        .anyMatch(node -> node.name().equals(holder.name())
+                                && node.state().equals("down")));
+        timeline.event("Swarm has given " + holder
+                + " up, but postgres still runs there. Swarm alone would start a second one on the same volume.");
+        int starts = Shop.starts(Store.POSTGRES, database).size();
         holder.link().plug();
         timeline.event("The cable is put back.");
+        Await.until(
+                "a new task of postgres",
+                LIMIT,
+                () -> Shop.starts(Store.POSTGRES, database).size() > starts);
         awaitShop();
         if (cluster.forceCalls() > 0) {
             throw new LabException("a new cluster was forced, although two of three managers were left");
         }
-        timeline.event(holder + " is back. Two managers are a quorum, so Holdfast has left the Swarm alone.");
+        if (Shop.hadTwoWriters(Store.POSTGRES, database)) {
+            throw new LabException("two tasks of postgres have shared its volume");
+        }
+        timeline.event(holder + " is back. Holdfast kept the new postgres waiting until the old one had ended.");
     }
 
     /** Returns the hosts that are off. One of them had the catalog: Holdfast waits ten minutes if no service is lost. */

@@ -13,13 +13,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The hosts of a Swarm as machines: each runs an engine and a {@link FailoverTool}, and has a power switch. */
 public final class Machines {
     private final SwarmCluster cluster;
     private final FailoverTool tool;
     private final Map<Dockerd, AgentProcess> agents = new HashMap<>();
-    private final Map<Dockerd, LabProcess> tools = new HashMap<>();
+    private final Map<Dockerd, LabProcess> tools = new ConcurrentHashMap<>();
 
     /** Starts the tools, and waits until one host has the address. The options are those of {@code holdfast init}. */
     public Machines(SwarmCluster cluster, FailoverTool tool, String... initOptions) {
@@ -51,11 +52,13 @@ public final class Machines {
         return Objects.requireNonNull(agents.get(engine));
     }
 
-    LabProcess toolOf(Dockerd engine) {
+    /** Returns the process of the tool on the host of this engine. */
+    public LabProcess toolOf(Dockerd engine) {
         return Objects.requireNonNull(tools.get(engine));
     }
 
-    void startTool(Dockerd engine) {
+    /** Starts the tool again, and waits until it runs. */
+    public void startTool(Dockerd engine) {
         launchTool(engine);
         awaitTool(engine);
     }
@@ -88,10 +91,29 @@ public final class Machines {
                 AgentProcess.executable().toString());
     }
 
-    /** In the order of systemd. */
-    void shutDown(Dockerd engine) {
+    /** Stops the tool in order. */
+    public void stopTool(Dockerd engine) {
         toolOf(engine).signal("TERM");
         toolOf(engine).awaitExit(Await.LIMIT);
+    }
+
+    /** Suspends the host like a virtual machine. Its kernel is shared and goes on, so its frames are dropped. */
+    public void suspend(Dockerd engine) {
+        engine.host().link().cut();
+        toolOf(engine).signalAll("STOP");
+        engine.signalWithContainers("STOP");
+    }
+
+    /** Undoes {@link #suspend}. */
+    public void resume(Dockerd engine) {
+        engine.host().link().restore();
+        engine.signalWithContainers("CONT");
+        toolOf(engine).signalAll("CONT");
+    }
+
+    /** Shuts the host down in the order of systemd. */
+    public void shutDown(Dockerd engine) {
+        stopTool(engine);
         engine.stop();
         powerOff(List.of(engine));
     }

@@ -68,7 +68,7 @@ public final class Orders implements AutoCloseable {
         clients.forEach(client -> awaitWrite(client, limit));
     }
 
-    void awaitWrite(Host client, Duration limit) {
+    private void awaitWrite(Host client, Duration limit) {
         Instant since = Instant.now();
         Await.until(
                 store.service() + " to take an order of " + client,
@@ -84,8 +84,13 @@ public final class Orders implements AutoCloseable {
                 .toList();
     }
 
+    /** Whether an order was acknowledged in this time. */
+    public boolean succeededBetween(Instant from, Instant to) {
+        return receipts.stream().map(Receipt::at).anyMatch(at -> at.isAfter(from) && at.isBefore(to));
+    }
+
     /** How long a client could not write, from then until now. */
-    Duration without(Host client, Instant since) {
+    public Duration without(Host client, Instant since) {
         List<Instant> times = new ArrayList<>(times(client, since));
         times.addFirst(since);
         times.add(Instant.now());
@@ -118,13 +123,6 @@ public final class Orders implements AutoCloseable {
                 return Optional.empty();
             }
         });
-    }
-
-    /** A line for each acknowledged write. */
-    List<String> log() {
-        return receipts.stream()
-                .map(receipt -> receipt.at() + " " + receipt.client() + " " + receipt.order())
-                .toList();
     }
 
     @Override

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -98,7 +99,7 @@ public final class Shop {
      */
     public static void open(List<Dockerd> engines, Layout layout) {
         if (!Files.isDirectory(PACKAGES)) {
-            throw new LabException(PACKAGES + " is missing: ./dev soak shop unpacks it");
+            throw new LabException(PACKAGES + " is missing: ./dev test unpacks it");
         }
         Dockerd manager = engines.getFirst();
         create(
@@ -160,24 +161,36 @@ public final class Shop {
     }
 
     /** The read-only mounts that bring the programs into a container: the source for each target. */
-    static Map<String, String> programMounts() {
-        Map<String, String> mounts = new TreeMap<>(Map.of("/shop", PACKAGES.toString()));
+    private static Map<String, String> programMounts() {
+        Map<String, String> mounts = new TreeMap<>(Map.of("/shop", Dockerd.pathOf(PACKAGES)));
         Stream.of("/usr", "/lib", "/lib64", "/etc/passwd", "/etc/group")
                 .filter(path -> Files.exists(Path.of(path)))
-                .forEach(path -> mounts.put(path, path));
+                .forEach(path -> mounts.put(path, Dockerd.pathOf(Path.of(path))));
         return mounts;
     }
 
-    /** The shell scripts of the proxy and the stores, as variables for a stack file. */
-    static Map<String, String> scripts() {
+    /** The same as entries for {@code volumes} in a stack file. */
+    public static String stackMounts() {
+        return programMounts().entrySet().stream()
+                .map(mount -> "\"%s:%s:ro\"".formatted(mount.getValue(), mount.getKey()))
+                .collect(Collectors.joining(", "));
+    }
+
+    /** The shell scripts of the services, as variables for a stack file. */
+    public static Map<String, String> scripts() {
         return Map.of(
-                "PROXY", LIBRARY_PATH + NGINX.formatted(WEB),
-                "REDIS", LIBRARY_PATH + MARK_VOLUME + REDIS,
-                "POSTGRES", LIBRARY_PATH + MARK_VOLUME + POSTGRES);
+                "PROXY",
+                LIBRARY_PATH + NGINX.formatted(WEB),
+                "CATALOG",
+                LIBRARY_PATH + NGINX.formatted(PAGE),
+                "REDIS",
+                LIBRARY_PATH + MARK_VOLUME + REDIS,
+                "POSTGRES",
+                LIBRARY_PATH + MARK_VOLUME + POSTGRES);
     }
 
     /** When the store was started on this host, by the marks in its volume. */
-    static List<Instant> starts(Store store, Dockerd engine) {
+    public static List<Instant> starts(Store store, Dockerd engine) {
         return inVolume(store, engine, "starts")
                 .lines()
                 .map(line -> Instant.ofEpochMilli(Long.parseLong(line)))
@@ -185,7 +198,7 @@ public final class Shop {
     }
 
     /** Whether a container ever started on this host's volume while another one still used it. */
-    static boolean hadTwoWriters(Store store, Dockerd engine) {
+    public static boolean hadTwoWriters(Store store, Dockerd engine) {
         return !inVolume(store, engine, "second-writer").isEmpty();
     }
 

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
@@ -140,10 +139,7 @@ class WeekSoakTest {
         });
         machines = new Machines(cluster, FailoverTool.HOLDFAST, "--alerts", AlertReceiver.URL);
         holdfast("address", "allow", Examples.ADDRESS);
-        String mounts = Shop.programMounts().entrySet().stream()
-                .map(mount -> "\"%s:%s:ro\"".formatted(mount.getValue(), mount.getKey()))
-                .collect(Collectors.joining(", "));
-        first.host().write("stack.yml", STACK.formatted(mounts));
+        first.host().write("stack.yml", STACK.formatted(Shop.stackMounts()));
         deploy("monday", "stack.yml");
 
         Host client = lab.host("client");

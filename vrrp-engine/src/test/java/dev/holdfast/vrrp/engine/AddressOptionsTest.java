@@ -67,7 +67,7 @@ class AddressOptionsTest extends TwoEngines {
         awaitState(one, VrrpState.MASTER);
         String expected = "inet 10.78.0.100/24 brd 10.78.0.255 scope link dynamic noprefixroute eth1:vip";
         await().during(Duration.ofMillis(2_500))
-                .untilAsserted(() -> assertThat(shown(11).replace("proto 112 ", ""))
+                .untilAsserted(() -> assertThat(shown(11).replaceAll("proto (112|0x70) ", ""))
                         .contains(expected, "inet 10.79.0.100/24 scope global dynamic eth1"));
         assertThat(net.on(11, "ip route show dev eth1"))
                 .contains("10.79.0.0/24")

@@ -3,7 +3,6 @@ package dev.holdfast.vrrp.engine;
 import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.TransitionReason;
@@ -29,7 +28,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("e2e")
 @Timeout(120)
 class KeepalivedInteropTest {
-    private static final Path KEEPALIVED = Path.of("/usr/sbin/keepalived");
 
     @TempDir
     private Path folder;
@@ -89,7 +87,7 @@ class KeepalivedInteropTest {
     @BeforeEach
     void startHosts() {
         TestNet.assumePossible();
-        assumeTrue(Files.isExecutable(KEEPALIVED), "needs keepalived");
+
         net = new TestNet(11, 12);
         net.enableIpv6(11, 12);
         engine = net.engine(11, told);
@@ -127,7 +125,7 @@ class KeepalivedInteropTest {
         return net.start(
                 12,
                 folder.resolve("keepalived.log"),
-                KEEPALIVED.toString(),
+                "keepalived",
                 "-n",
                 "-l",
                 "-D",

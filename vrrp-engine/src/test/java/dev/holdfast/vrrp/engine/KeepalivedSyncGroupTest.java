@@ -3,7 +3,6 @@ package dev.holdfast.vrrp.engine;
 import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("e2e")
 @Timeout(120)
 class KeepalivedSyncGroupTest {
-    private static final Path KEEPALIVED = Path.of("/usr/sbin/keepalived");
 
     @TempDir
     private Path folder;
@@ -39,7 +37,7 @@ class KeepalivedSyncGroupTest {
     @BeforeEach
     void startHosts() {
         TestNet.assumePossible();
-        assumeTrue(Files.isExecutable(KEEPALIVED), "needs keepalived");
+
         net = new TestNet(11, 12);
         net.addSecondLink(11, 12);
         engine = net.engine(11, told);
@@ -81,7 +79,7 @@ class KeepalivedSyncGroupTest {
         net.start(
                 12,
                 folder.resolve("keepalived.log"),
-                KEEPALIVED.toString(),
+                "keepalived",
                 "-n",
                 "-l",
                 "-P",

@@ -3,7 +3,6 @@ package dev.holdfast.vrrp.engine;
 import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -22,7 +21,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The virtual MAC beside a keepalived with {@code use_vmac}. Ours is host 11, keepalived's host 12, host 13 a neighbour. */
 @Timeout(180)
 class VirtualMacInteropTest extends TwoEngines {
-    private static final Path KEEPALIVED = Path.of("/usr/sbin/keepalived");
 
     @TempDir
     private Path folder;
@@ -78,7 +76,7 @@ class VirtualMacInteropTest extends TwoEngines {
 
     @Override
     void prepare(TestNet hosts) {
-        assumeTrue(Files.isExecutable(KEEPALIVED), "needs keepalived");
+
         hosts.enableIpv6(11, 12, 13);
         // keepalived leaves this to the operator; without it, its host asks with the virtual address and its own MAC.
         hosts.on(12, "sysctl -qw net.ipv4.conf.eth0.arp_announce=2");
@@ -102,7 +100,7 @@ class VirtualMacInteropTest extends TwoEngines {
         return net.start(
                 12,
                 folder.resolve("keepalived.log"),
-                KEEPALIVED.toString(),
+                "keepalived",
                 "-n",
                 "-l",
                 "-P",

@@ -1,0 +1,153 @@
+package dev.holdfast.lab.chaos;
+
+import dev.holdfast.lab.AlertReceiver;
+import dev.holdfast.lab.Await;
+import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.Host;
+import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.SwarmCluster;
+import dev.holdfast.lab.shop.FailoverTool;
+import dev.holdfast.lab.shop.Machines;
+import dev.holdfast.lab.shop.Shop;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * The shop as a stack, on three managers and a worker that are set up as the README says. PostgreSQL has a constraint
+ * for h1, Redis runs on the worker h4, and a global collector has a volume on each host but h3, which has no data.
+ */
+final class ChaosCluster {
+
+    static final List<String> HOSTS = List.of("h1", "h2", "h3", "h4");
+    static final List<String> MANAGERS = HOSTS.subList(0, 3);
+
+    /** The number of tasks that each service should have. */
+    static final Map<String, Integer> TASKS =
+            Map.of("shop_web", 4, "shop_catalog", 1, "shop_redis", 1, "shop_postgres", 1, "shop_collector", 3);
+
+    static final Set<String> WITH_VOLUME = Set.of("shop_redis", "shop_postgres", "shop_collector");
+
+    private static final String VERSION = "version: \"3.8\"\n";
+
+    /** The services use dnsrr because the lab's kernel may lack ip_vs. */
+    private static final String STACK = VERSION + """
+            x-common: &common
+              image: $IMAGE
+              hostname: "{{.Node.Hostname}}"
+              volumes: [%1$s]
+              deploy: { endpoint_mode: dnsrr }
+            services:
+              web:
+                <<: *common
+                command: [sh, -ec, $PROXY]
+                ports:
+                  - { target: 80, published: 80, mode: host }
+                  - { target: 5432, published: 5432, mode: host }
+                  - { target: 6379, published: 6379, mode: host }
+                deploy: { endpoint_mode: dnsrr, mode: global }
+              catalog:
+                <<: *common
+                command: [sh, -ec, $CATALOG]
+                environment: { RELEASE: $RELEASE }
+                deploy: { endpoint_mode: dnsrr, placement: { constraints: [$PLACE] } }
+              redis:
+                <<: *common
+                command: [sh, -ec, $REDIS]
+                volumes: ["redis:/data", %1$s]
+              postgres:
+                <<: *common
+                command: [sh, -ec, $POSTGRES]
+                stop_signal: INT
+                volumes: [%1$s, "postgres:/data"]
+                deploy: { endpoint_mode: dnsrr, placement: { constraints: [node.hostname==h1] } }
+              collector:
+                <<: *common
+                command: [sh, -c, "trap 'sleep 1; exit' TERM; sleep 100000 & wait"]
+                volumes: ["collector:/data"]
+                deploy: { endpoint_mode: dnsrr, mode: global, placement: { constraints: [node.hostname!=h3] } }
+            volumes: { redis: { name: redis }, postgres: { name: postgres }, collector: {} }
+            """;
+
+    /** A message and the time of its arrival. */
+    record Delivery(Instant at, AlertReceiver.Message message) {}
+
+    final SwarmCluster swarm;
+    final Machines machines;
+    final Host client;
+    final List<Delivery> messages = new CopyOnWriteArrayList<>();
+
+    private int release;
+    private Optional<String> catalogHost = Optional.empty();
+
+    /** Deploys the shop, with Redis tied to its host by the stack file. */
+    ChaosCluster(Lab lab, FailoverTool tool) {
+        swarm = SwarmCluster.empty(lab, MANAGERS, HOSTS.subList(3, 4));
+        client = lab.host("client");
+        client.write("stack.yml", STACK.formatted(Shop.stackMounts()));
+        client.write(
+                "pins.yml",
+                VERSION + "services: { redis: { deploy: { placement: { constraints: [node.hostname==h4] } } } }");
+        redeploy();
+        AlertReceiver.start(swarm.gateway(), lab, message -> {
+            messages.add(new Delivery(Instant.now(), message));
+            note(message.toString());
+        });
+        machines = new Machines(swarm, tool, "--alerts", AlertReceiver.URL);
+        Shop.awaitCatalog(swarm.engines(), Await.LIMIT);
+    }
+
+    /** Takes the constraint of Redis out of the stack file. */
+    void untieRedis() {
+        client.write("pins.yml", VERSION + "services: { redis: { deploy: { placement: { constraints: [] } } } }");
+        redeploy();
+    }
+
+    /** Ties the catalog to the host, or lets it run anywhere. The second restarts nothing. */
+    void placeCatalog(Optional<String> host) {
+        catalogHost = host;
+        redeploy();
+    }
+
+    /** Runs {@code holdfast pin --all}, and deploys with the lines that it prints. */
+    void pinAll() {
+        String lines = Await.value("holdfast pin to tie Redis to its host", Await.LIMIT, () -> {
+            String printed = Machines.holdfast(engine("h1").host(), "pin --all --yes");
+            return printed.contains("services:\n") ? printed.substring(printed.indexOf("services:\n")) : null;
+        });
+        client.write("pins.yml", VERSION + lines);
+        redeploy();
+    }
+
+    /** Deploys a new release of the catalog, and returns whether Docker accepted the whole stack. */
+    boolean deployNewRelease(Dockerd manager) {
+        release++;
+        return deploy(manager);
+    }
+
+    private void redeploy() {
+        Await.until("a deploy", Await.LIMIT, () -> swarm.managers().stream().anyMatch(this::deploy));
+    }
+
+    private boolean deploy(Dockerd manager) {
+        List<String> command = new ArrayList<>(List.of("env", "IMAGE=" + Dockerd.IMAGE, "RELEASE=r" + release));
+        command.add("PLACE=" + catalogHost.map(host -> "node.hostname==" + host).orElse("node.platform.os==linux"));
+        Shop.scripts().forEach((name, script) -> command.add(name + "=" + script));
+        command.addAll(List.of("timeout", "30", "docker", "-H", manager.url(), "stack", "deploy"));
+        command.addAll(List.of("--resolve-image=never", "-c", "stack.yml,pins.yml", "shop"));
+        return client.succeeds(command.toArray(String[]::new));
+    }
+
+    Dockerd engine(String host) {
+        return swarm.engines().get(HOSTS.indexOf(host));
+    }
+
+    /** Adds a line to the client's {@code chaos.log}. */
+    synchronized void note(String text) {
+        client.write("chaos.log", client.read("chaos.log") + Instant.now() + " " + text + "\n");
+    }
+}

@@ -1,0 +1,164 @@
+package dev.holdfast.lab.chaos;
+
+import dev.holdfast.lab.Await;
+import dev.holdfast.lab.Host;
+import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.shop.FailoverTool;
+import dev.holdfast.lab.shop.Machines;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import picocli.CommandLine;
+
+/** The entry of {@code ./dev soak chaos}. Exit code 0 when every episode ended well, 1 when not, 2 for wrong usage. */
+@CommandLine.Command(name = "./dev soak chaos [--engine trixie|sid]", sortOptions = false)
+public final class ChaosSoak implements Callable<Integer> {
+
+    private static final Duration HOLD_LIMIT = Duration.ofMinutes(30);
+
+    @CommandLine.Option(names = "--episodes", paramLabel = "N", description = "how many to draw (default 10)")
+    private int count = 10;
+
+    @CommandLine.Option(
+            names = "--seed",
+            paramLabel = "N",
+            description = "of the first episode; the others count up from it")
+    private long seed = ThreadLocalRandom.current().nextLong(1_000_000_000);
+
+    @CommandLine.Parameters(
+            paramLabel = "RECIPE",
+            description = "episodes to run instead, such as 'cut h1; until down h1; wait 8'")
+    private List<String> recipes = new ArrayList<>();
+
+    @CommandLine.Option(names = "--with", description = "holdfast, or keepalived for a plain Swarm")
+    private FailoverTool tool = FailoverTool.HOLDFAST;
+
+    @CommandLine.Option(names = "--unpinned", description = "skip holdfast pin, so that only a heal protects Redis")
+    private boolean unpinned;
+
+    @CommandLine.Option(names = "--hold", description = "keep the hosts after a failure, to try a remedy")
+    private boolean hold;
+
+    @CommandLine.Option(names = "--logs", paramLabel = "FOLDER", description = "gets a folder for each cluster")
+    private Path logs = Path.of("target/soak/chaos");
+
+    @CommandLine.Option(names = "--help", usageHelp = true, description = "this text")
+    boolean help;
+
+    private final List<Judge.Verdict> verdicts = new ArrayList<>();
+
+    private ChaosSoak() {}
+
+    /** Runs it. */
+    public static void main(String[] arguments) {
+        System.exit(new CommandLine(new ChaosSoak())
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .execute(arguments));
+    }
+
+    @Override
+    public Integer call() {
+        List<List<Step>> episodes;
+        try {
+            episodes = recipes.isEmpty()
+                    ? draw()
+                    : recipes.stream().map(Step::parse).toList();
+        } catch (IllegalArgumentException e) {
+            System.err.println("chaos: " + e.getMessage());
+            return 2;
+        }
+        while (verdicts.size() < episodes.size()) {
+            try (Lab lab = Lab.create("chaos")) {
+                lab.closeWithLab(() -> keepLogs(lab));
+                runUntilFailure(lab, episodes.subList(verdicts.size(), episodes.size()));
+            }
+        }
+        long well = verdicts.stream()
+                .filter(verdict -> verdict.complaints().isEmpty())
+                .count();
+        long harmful =
+                verdicts.stream().filter(verdict -> !verdict.harm().isEmpty()).count();
+        System.out.printf(
+                "%d of %d episodes ended well unaided, and %d harmed data. Logs: %s%n",
+                well, episodes.size(), harmful, logs);
+        return well == episodes.size() ? 0 : 1;
+    }
+
+    private List<List<Step>> draw() {
+        if (count < 1) {
+            throw new IllegalArgumentException("--episodes takes a whole number from 1 on");
+        }
+        System.out.printf("Seeds %d to %d%n", seed, seed + count - 1);
+        return LongStream.range(seed, seed + count).mapToObj(Generator::recipe).toList();
+    }
+
+    /** One cluster lives until an episode fails, because Docker's state carries faults from one episode into the next. */
+    private void runUntilFailure(Lab lab, List<List<Step>> episodes) {
+        ChaosCluster cluster = new ChaosCluster(lab, tool);
+        Judge judge = new Judge(cluster);
+        if (unpinned || tool == FailoverTool.HOLDFAST) {
+            cluster.untieRedis();
+            if (!unpinned) {
+                cluster.pinAll();
+            }
+            judge.awaitHealthy();
+        }
+        System.out.printf(
+                "A new cluster with Docker %s, in %s%n", cluster.engine("h1").version(), lab.folder());
+        Nemesis nemesis = new Nemesis(cluster, judge);
+        StringBuilder replay = new StringBuilder();
+        for (List<Step> episode : episodes) {
+            replay.append(" '").append(Step.format(episode)).append('\'');
+            cluster.note("episode " + (verdicts.size() + 1));
+            Instant begun = Instant.now();
+            Judge.Verdict verdict = judge.judge(begun, nemesis.run(episode));
+            verdicts.add(verdict);
+            System.out.printf(
+                    "%-6s %2d: %s%n           %d s after the last step; out for%s%n",
+                    verdict.complaints().isEmpty() ? "ok" : "FAILED",
+                    verdicts.size(),
+                    Step.format(episode),
+                    verdict.recovery().toSeconds(),
+                    verdict.outages().entrySet().stream()
+                            .map(outage -> " %d s (%s)"
+                                    .formatted(
+                                            outage.getValue().toSeconds(),
+                                            outage.getKey().service()))
+                            .collect(Collectors.joining(",")));
+            if (!verdict.complaints().isEmpty()) {
+                verdict.complaints().forEach(complaint -> System.out.println("           " + complaint));
+                System.out.println("To replay it, with the same options: ./dev soak chaos" + replay);
+                showFailedCluster(cluster);
+                return;
+            }
+        }
+    }
+
+    private void showFailedCluster(ChaosCluster cluster) {
+        if (tool == FailoverTool.HOLDFAST) {
+            System.out.println(
+                    Machines.holdfast(cluster.engine("h1").host(), "status").indent(4));
+        }
+        if (hold) {
+            Path marker = cluster.client.write("held", "");
+            System.out.println("To go on: rm " + marker);
+            Await.until("the removal of " + marker, HOLD_LIMIT, () -> !Files.exists(marker));
+        }
+    }
+
+    private void keepLogs(Lab lab) throws IOException {
+        for (Host host : lab.hosts()) {
+            Path to =
+                    Files.createDirectories(logs.resolve(lab.id(), host.name())).toAbsolutePath();
+            host.exec("sh", "-c", "cp *.log state/*.jsonl \"$0\"; true", to.toString());
+        }
+    }
+}

@@ -1,0 +1,197 @@
+package dev.holdfast.lab.chaos;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.lab.AgentCluster;
+import dev.holdfast.lab.Await;
+import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.Host;
+import dev.holdfast.lab.LabException;
+import dev.holdfast.lab.PageReader;
+import dev.holdfast.lab.SwarmCluster;
+import dev.holdfast.lab.WebPages;
+import dev.holdfast.lab.shop.Orders;
+import dev.holdfast.lab.shop.Shop;
+import dev.holdfast.lab.shop.Store;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Judges an episode from outside: by a client, by Docker, and by the messages. It asks no agent, and excuses nothing. */
+final class Judge {
+
+    private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(5);
+
+    /** PostgreSQL notices only after a minute that a second server has removed its lock file, and then loses writes. */
+    private static final Duration READ_BACK_DELAY = Duration.ofSeconds(90);
+
+    /** How long a recovery must last to count. Within this time, Swarm gives up a node that it does not hear. */
+    private static final Duration STABLE = Duration.ofSeconds(30);
+
+    /** An all-clear is false if a client had no success for this long before it. */
+    private static final Duration FAILING = Duration.ofSeconds(5);
+
+    private static final Duration PERIOD = Duration.ofSeconds(2);
+
+    /**
+     * The outcome of an episode.
+     *
+     * @param harm what happened to the data
+     * @param faults what else went wrong
+     * @param recovery from the last step until all was well for good, or until the judge gave up
+     * @param outages how long each store took no orders
+     */
+    record Verdict(List<String> harm, List<String> faults, Duration recovery, Map<Store, Duration> outages) {
+
+        List<String> complaints() {
+            return Stream.concat(harm.stream(), faults.stream()).toList();
+        }
+    }
+
+    private final ChaosCluster cluster;
+    private final SwarmCluster swarm;
+    private final List<ContainerEvents> events;
+    private final Map<Store, Orders> orders = new EnumMap<>(Store.class);
+    private final PageReader catalog;
+
+    /** Starts the clients, and waits until they are served. */
+    Judge(ChaosCluster cluster) {
+        this.cluster = cluster;
+        swarm = cluster.swarm;
+        events = swarm.engines().stream().map(ContainerEvents::new).toList();
+        catalog = new PageReader(cluster.client, AgentCluster.VIP, "/" + Shop.CATALOG, Duration.ofMillis(500));
+        swarm.lab().closeWithLab(catalog);
+        Stream.of(Store.values()).forEach(store -> orders.put(store, new Orders(store, List.of(cluster.client))));
+        orders.values().forEach(swarm.lab()::closeWithLab);
+        awaitHealthy();
+    }
+
+    void awaitHealthy() {
+        Await.untilEqual("the faults", RECOVERY_LIMIT, this::findFaults, List.of());
+    }
+
+    /** Watches the cluster until it has recovered and the writes can be read back, or until the time is up. */
+    Verdict judge(Instant begun, Instant lastStep) {
+        Instant lastFaulty = lastStep;
+        List<String> seen = List.of();
+        do {
+            Await.holdsFor("time to pass", PERIOD, () -> true);
+            List<String> current = findFaults();
+            if (!current.equals(seen)) {
+                cluster.note("faults: " + current);
+            }
+            seen = current;
+            lastFaulty = seen.isEmpty() ? lastFaulty : Instant.now();
+        } while (lastFaulty.isBefore(lastStep.plus(RECOVERY_LIMIT))
+                && !(hasPassed(STABLE, lastFaulty) && mayReadBack()));
+        List<String> faults = new ArrayList<>(seen);
+        cluster.messages.stream()
+                .filter(delivery -> delivery.at().isAfter(begun)
+                        && delivery.message().title().startsWith("All is well"))
+                .forEach(allClear -> findFailingServices(allClear.at())
+                        .forEach(service -> faults.add(
+                                "an all-clear went out at %s, while %s failed".formatted(allClear.at(), service))));
+        Map<Store, Duration> outages = new EnumMap<>(Store.class);
+        orders.forEach((store, written) -> outages.put(store, written.without(cluster.client, begun)));
+        return new Verdict(findHarm(begun), faults, lastStep.until(lastFaulty), outages);
+    }
+
+    private boolean mayReadBack() {
+        return swarm.engines().stream()
+                .flatMap(engine -> Stream.of(Store.values()).flatMap(store -> Shop.starts(store, engine).stream()))
+                .allMatch(start -> hasPassed(READ_BACK_DELAY, start));
+    }
+
+    private static boolean hasPassed(Duration time, Instant since) {
+        return Instant.now().isAfter(since.plus(time));
+    }
+
+    /** Describes the shared volumes and the lost writes. Writes that can't be read back count as harm too. */
+    List<String> findHarm(Instant since) {
+        List<String> harm = new ArrayList<>();
+        events.forEach(engine -> engine.describeOverlaps(since).forEach(harm::add));
+        orders.forEach((store, written) -> {
+            if (swarm.engines().stream().anyMatch(engine -> Shop.hadTwoWriters(store, engine))) {
+                harm.add(store.service() + " found its volume locked by another container");
+            }
+            try {
+                int lost = written.count(STABLE).lost();
+                if (lost > 0) {
+                    harm.add(store.service() + " lost " + lost + " acknowledged writes");
+                }
+            } catch (LabException e) {
+                harm.add("the writes to " + store.service() + " can't be read back");
+            }
+        });
+        return harm;
+    }
+
+    private List<String> findFaults() {
+        List<String> faults = new ArrayList<>(findSwarmFaults());
+        List<Host> holders = swarm.lab().holders(AgentCluster.VIP);
+        if (holders.size() != 1) {
+            faults.add("the address is on " + holders);
+        }
+        findFailingServices(Instant.now()).forEach(service -> faults.add(service + " does not answer at the address"));
+        SwarmCluster.hosts(swarm.engines()).stream()
+                .filter(host ->
+                        WebPages.read(cluster.client, host, "/" + Shop.CATALOG).isEmpty())
+                .forEach(host -> faults.add(host + " does not serve the catalog"));
+        return faults;
+    }
+
+    private List<String> findFailingServices(Instant at) {
+        List<String> failing = new ArrayList<>();
+        if (!catalog.succeededBetween(at.minus(FAILING), at)) {
+            failing.add(Shop.CATALOG);
+        }
+        orders.forEach((store, written) -> {
+            if (!written.succeededBetween(at.minus(FAILING), at)) {
+                failing.add(store.service());
+            }
+        });
+        return failing;
+    }
+
+    /** Describes what keeps the Swarm from being whole, and what Holdfast has left on its nodes and services. */
+    List<String> findSwarmFaults() {
+        Dockerd leader = swarm.soleLeader().orElse(null);
+        if (leader == null
+                || swarm.managers().stream().anyMatch(manager -> SwarmCluster.reachableManagers(manager) != 3)) {
+            return List.of("the three managers do not follow one leader");
+        }
+        List<String> faults = new ArrayList<>();
+        JsonNode nodes = leader.get("/nodes");
+        JsonNode services = leader.get("/services");
+        JsonNode tasks = leader.get("/tasks");
+        if (nodes.size() != ChaosCluster.HOSTS.size() || services.size() != ChaosCluster.TASKS.size()) {
+            faults.add("the Swarm has %d nodes and %d services".formatted(nodes.size(), services.size()));
+        }
+        for (JsonNode node : nodes) {
+            String state = node.at("/Status/State").asText() + ", "
+                    + node.at("/Spec/Availability").asText();
+            if (!state.equals("ready, active") || !node.at("/Spec/Labels").isEmpty()) {
+                faults.add(node.at("/Description/Hostname").asText() + " is " + state + " " + node.at("/Spec/Labels"));
+            }
+        }
+        for (JsonNode service : services) {
+            String name = service.at("/Spec/Name").asText();
+            long running = tasks.valueStream()
+                    .filter(task -> task.path("ServiceID").equals(service.path("ID")))
+                    .filter(task -> task.path("DesiredState").asText().equals("running"))
+                    .filter(task -> task.at("/Status/State").asText().equals("running"))
+                    .count();
+            if (running != ChaosCluster.TASKS.getOrDefault(name, 0)) {
+                faults.add(name + " runs " + running + " tasks");
+            }
+            String marks = service.at("/Spec/Labels") + " " + service.at("/Spec/TaskTemplate/Placement");
+            if (marks.contains("holdfast")) {
+                faults.add(name + " has " + marks);
+            }
+        }
+        return List.copyOf(faults);
+    }
+}

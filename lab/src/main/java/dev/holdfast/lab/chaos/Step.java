@@ -1,0 +1,109 @@
+package dev.holdfast.lab.chaos;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * One step of a recipe. A recipe is the text that replays an episode, such as
+ * {@code cut h1; until down h1; wait 8; mend h1}. What it leaves broken is repaired at its end.
+ */
+public record Step(Verb verb, List<String> arguments) {
+
+    private static final String HOST = " h[1-4]";
+    private static final String HOSTS = "(" + HOST + ")+";
+
+    /** What a step does. Most verbs take one or more hosts. */
+    public enum Verb {
+        /** Cuts the power. */
+        OFF(HOSTS),
+        /** Shuts down in order. */
+        SHUTDOWN(HOSTS),
+        /** Starts the boot, and does not wait for its end. */
+        ON(HOSTS),
+        /** Drops all frames, while the host keeps its carrier. */
+        CUT(HOSTS),
+        MEND(HOSTS),
+        /** Pulls the cable. */
+        UNPLUG(HOSTS),
+        PLUG(HOSTS),
+        /** Suspends the whole host, like a virtual machine. */
+        PAUSE(HOSTS),
+        RESUME(HOSTS),
+        /** Kills only dockerd, which is then started again. */
+        KILL_DOCKER(HOSTS),
+        RESTART_DOCKER(HOSTS),
+        KILL_AGENT(HOSTS),
+        STOP_AGENT(HOSTS),
+        START_AGENT(HOSTS),
+        /** Deploys the stack with a new release of the catalog, on the named manager or on any with a leader. */
+        DEPLOY("(" + HOST + ")?"),
+        /** Moves the catalog to the host, so that the loss of that host is worth a heal. */
+        CATALOG(HOST),
+        /** Lets seconds pass. */
+        WAIT(" \\d{1,3}"),
+        /** Waits until Swarm has given a host up, until it is whole, or until an agent begins an action. */
+        UNTIL(" (down" + HOST + "|whole|(force|drain|restart-docker|activate)(" + HOST + ")?)");
+
+        private final String argumentPattern;
+
+        Verb(String argumentPattern) {
+            this.argumentPattern = argumentPattern;
+        }
+
+        /** Returns the verb that ends this fault, or empty if nothing has to. */
+        Optional<Verb> repair() {
+            return Optional.ofNullable(
+                    switch (this) {
+                        case OFF, SHUTDOWN -> ON;
+                        case CUT -> MEND;
+                        case UNPLUG -> PLUG;
+                        case PAUSE -> RESUME;
+                        case KILL_AGENT, STOP_AGENT -> START_AGENT;
+                        default -> null;
+                    });
+        }
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+
+    Step(Verb verb, String... arguments) {
+        this(verb, List.of(arguments));
+    }
+
+    /**
+     * Reads a recipe.
+     *
+     * @throws IllegalArgumentException for a malformed step, with the forms that are accepted
+     */
+    public static List<Step> parse(String recipe) {
+        return Stream.of(recipe.split(";"))
+                .map(text -> parseStep(text.strip().replaceAll("\\s+", " ")))
+                .toList();
+    }
+
+    private static Step parseStep(String text) {
+        for (Verb verb : Verb.values()) {
+            if (text.matches(verb + verb.argumentPattern)) {
+                return new Step(verb, Stream.of(text.split(" ")).skip(1).toList());
+            }
+        }
+        throw new IllegalArgumentException(Stream.of(Verb.values())
+                .map(verb -> verb + verb.argumentPattern)
+                .collect(Collectors.joining("\n  ", "'" + text + "' is no step. These patterns are:\n  ", "")));
+    }
+
+    static String format(List<Step> recipe) {
+        return recipe.stream().map(Step::toString).collect(Collectors.joining("; "));
+    }
+
+    @Override
+    public String toString() {
+        return (verb + " " + String.join(" ", arguments)).strip();
+    }
+}

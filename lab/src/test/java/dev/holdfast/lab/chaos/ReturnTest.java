@@ -1,0 +1,57 @@
+package dev.holdfast.lab.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.lab.AgentProcess;
+import dev.holdfast.lab.Await;
+import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.EndToEnd;
+import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.shop.FailoverTool;
+import java.time.Instant;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+
+/** Hosts return after Swarm has given them up, in the shop of the chaos soak. */
+@EndToEnd
+@Order(1)
+class ReturnTest {
+
+    @Test
+    void startsNoTaskBesideItsPredecessorAndOnlyWarnsInObserveMode(Lab lab) {
+        ChaosCluster cluster = new ChaosCluster(lab, FailoverTool.HOLDFAST);
+        Judge judge = new Judge(cluster);
+        Nemesis nemesis = new Nemesis(cluster, judge);
+
+        nemesis.run(Step.parse("unplug h1; until down h1; wait 8"));
+        judge.awaitHealthy();
+        assertThat(judge.findHarm(Instant.EPOCH)).isEmpty();
+
+        nemesis.run(Step.parse("cut h4; until down h4; wait 6; deploy; wait 3"));
+        judge.awaitHealthy();
+        assertThat(judge.findHarm(Instant.EPOCH)).isEmpty();
+        AgentProcess agent = cluster.machines.agent(cluster.engine("h3"));
+        assertThat(agent.problems()).doesNotContain("volume-shared");
+
+        // A stopped process outlasts its grace period, so the overlap is certain on a busy machine too.
+        Dockerd worker = cluster.engine("h4");
+        agent.command("set", "policy", "observe");
+        worker.docker("kill", "--signal=STOP", worker.docker("ps", "--quiet", "--filter=name=collector"));
+        worker.host().link().cut();
+        awaitMessage(cluster, false, "When h4 returns, two tasks may share a volume");
+        worker.host().link().restore();
+        awaitMessage(cluster, true, "Two tasks of shop_collector have shared a volume");
+        assertThat(judge.findHarm(Instant.EPOCH)).isNotEmpty();
+    }
+
+    /** Depending on what else is due, the sentence is the title or a line of the text. */
+    private static void awaitMessage(ChaosCluster cluster, boolean mustBeUrgent, String sentence) {
+        Await.until(
+                "the message " + sentence,
+                Await.LIMIT,
+                () -> cluster.messages.stream()
+                        .map(ChaosCluster.Delivery::message)
+                        .anyMatch(message -> (message.urgent() || !mustBeUrgent)
+                                && (message.title() + message.text()).contains(sentence)));
+    }
+}
