@@ -88,8 +88,23 @@ public final class ActivateNodeRule implements Rule {
         return hasAgent && NodeReturn.awaitingGossip(world).contains(node.id());
     }
 
+    /**
+     * A manager that a force has removed from Raft goes on forwarding to the leader, its own node's heartbeats too.
+     * When it notices the removal and stops, Swarm can give the node up for a second, which is too short for a pause.
+     */
+    private static boolean runsRemovedManager(SwarmNode node, World world) {
+        return node.manager().isEmpty()
+                && (world.isOwnNode(node.id())
+                        || findReport(node, world)
+                                .filter(AgentReport::seesLeader)
+                                .isPresent());
+    }
+
     /** A node that was paused while it was listed as ready may have missed its heartbeats already. */
     private static Duration heartbeatTimeout(SwarmNode node, World world) {
+        if (runsRemovedManager(node, world)) {
+            return Timing.STEP;
+        }
         NodeTimers timers = world.transientState().nodeTimers();
         if (node.isDrained() || PauseNodeRule.findWriters(node, world).isEmpty()) {
             return Duration.ZERO;
