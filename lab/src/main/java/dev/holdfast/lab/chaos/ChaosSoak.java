@@ -137,6 +137,9 @@ public final class ChaosSoak implements Callable<Integer> {
                 verdict.complaints().forEach(complaint -> System.out.println("           " + complaint));
                 System.out.println("To replay it, with the same options: ./dev soak chaos" + replay);
                 showFailedCluster(cluster);
+                if (hold) {
+                    System.out.println("Harm after the remedy: " + judge.findHarm(begun));
+                }
                 return;
             }
         }

@@ -272,6 +272,9 @@ final class EndStateChecker {
                     Exemption.REPLICAS_WITH_DATA.when(
                             scenario.hasReplicasWithData() && host.isRefusing(Reason.CANNOT_RESTART)));
         }
+        if (docker.selfDropped) {
+            addViolation(Violation.Kind.OVERLAY_BROKEN, docker + " has dropped itself from the gossip");
+        }
         if (!docker.staleLinks.isEmpty()) {
             addViolation(Violation.Kind.OVERLAY_BROKEN, docker + " has a stale VXLAN link");
         }

@@ -79,6 +79,8 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
         HEAL_NOW,
         /** An operator deploys the unchanged stack, after which Swarm forgets the tasks that wait for a node. */
         DEPLOY,
+        /** The daemon lists every gossip peer but itself until it is restarted, as seen after a virtual machine resumed. */
+        SELF_DROPPED,
         /** An operator restores the Raft state from a backup that was taken at the start of the simulation. */
         RESTORED,
         /** Docker has {@code live-restore} enabled, which prevents it from starting a Swarm node. */

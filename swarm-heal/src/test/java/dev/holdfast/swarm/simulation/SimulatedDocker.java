@@ -129,6 +129,9 @@ final class SimulatedDocker {
     /** Whether {@link Fault.Kind#GOSSIP_LOST} has removed the daemon from the gossip. */
     boolean gossipLost;
 
+    /** Whether {@link Fault.Kind#SELF_DROPPED} is in effect. */
+    boolean selfDropped;
+
     /** Incremented whenever the overlay gossip restarts. */
     int gossipGeneration;
 
@@ -274,6 +277,7 @@ final class SimulatedDocker {
     private void startNetwork() {
         overlayBroken = false;
         gossipLost = false;
+        selfDropped = false;
         gossipCutOffBy = null;
         balancerGeneration = ++gossipGeneration;
         balancerCreated = host.wallClock();

@@ -483,7 +483,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     private boolean isGossipPeer(SimulatedDocker other) {
         if (other == docker) {
-            return docker.isActive() && !docker.overlayBroken;
+            return docker.isActive() && !docker.overlayBroken && !docker.selfDropped;
         }
         return isGossiping(docker) && isGossiping(other) && host.reaches(other.host);
     }

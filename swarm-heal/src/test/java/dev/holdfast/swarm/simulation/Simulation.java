@@ -330,6 +330,7 @@ final class Simulation implements AutoCloseable {
                 host(fault.host()).pause(fault.durationSeconds() * 1000L, fault.kind() == Fault.Kind.SUSPEND);
             case STALE_LINK -> host(fault.host()).docker.staleLinks.put(++lastId, time.now());
             case GOSSIP_LOST -> host(fault.host()).docker.gossipLost = true;
+            case SELF_DROPPED -> host(fault.host()).docker.selfDropped = true;
             case MANUAL_REJOIN -> operator.rejoin(host(fault.host()).docker);
             case DEPLOY -> operator.deploy(host(fault.host()).docker);
             case CONFIG -> operator.createConfig(host(fault.host()).docker);

@@ -98,7 +98,8 @@ final class SampleMessages {
                         "explanation",
                         /* afterSeconds= */ 30,
                         /* delay= */ Optional.of(Reason.AUTOLOCK),
-                        /* delegate= */ Optional.of("cube02")));
+                        /* delegate= */ Optional.of("cube02"),
+                        Optional.of("it would start locked")));
     }
 
     static AgentReport report() {
@@ -129,7 +130,8 @@ final class SampleMessages {
                 Optional.of(new ForeignForce("cube02", EPOCH_SECOND)),
                 new ForceReport(
                         /* secondsSinceForce= */ Optional.of(60), /* recovering= */ true, Optional.of(superseded)),
-                Set.of("node-2"));
+                Set.of("node-2"),
+                /* needsRestart= */ true);
     }
 
     private static AddressReport addressReport() {

@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.recovery.NodeReturn;
 import dev.holdfast.swarm.core.recovery.Recovery;
+import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
@@ -90,7 +91,8 @@ public final class AgentReportFactory {
                 world.persistentState()
                         .lostManagers()
                         .forceReport(world, Recovery.of(world).isPresent()),
-                NodeReturn.awaitingGossip(world));
+                NodeReturn.awaitingGossip(world),
+                RejoinGossipRule.asksForDrain(world));
     }
 
     /** Returns the last snapshot unless it is stale, as it is while Docker hangs. */

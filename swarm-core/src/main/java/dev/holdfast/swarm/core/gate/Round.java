@@ -58,6 +58,11 @@ public record Round(
         return new Round(world, plans, proposals, intervals);
     }
 
+    /** Returns whether no rule wants to act or waits for something. */
+    public boolean isCalm() {
+        return pendingActions.isEmpty() && plans.values().stream().noneMatch(Plan.Wait.class::isInstance);
+    }
+
     public Plan plan(Rules rule) {
         return Objects.requireNonNull(plans.get(rule));
     }

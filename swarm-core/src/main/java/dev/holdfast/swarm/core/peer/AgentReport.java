@@ -111,6 +111,7 @@ public record AgentReport(
      * @param foreignForce the last known force that no agent made
      * @param forces the agent's own last force, and any force that superseded its Raft state
      * @param awaitingGossip the ids of the nodes that this manager holds back until they are in its gossip
+     * @param needsRestart whether this worker waits to be drained, so that it can restart a Docker that has lost its gossip
      */
     public record Healing(
             boolean observeOnly,
@@ -118,14 +119,16 @@ public record AgentReport(
             Optional<Reason> blocker,
             Optional<ForeignForce> foreignForce,
             ForceReport forces,
-            Set<String> awaitingGossip) {
+            Set<String> awaitingGossip,
+            boolean needsRestart) {
         public static final Healing INITIAL = new Healing(
                 /* observeOnly= */ false,
                 /* intent= */ Optional.empty(),
                 /* blocker= */ Optional.empty(),
                 /* foreignForce= */ Optional.empty(),
                 ForceReport.EMPTY,
-                /* awaitingGossip= */ Set.of());
+                /* awaitingGossip= */ Set.of(),
+                /* needsRestart= */ false);
     }
 
     /** Returns the stand-in for a report that can't be decoded. It tells only that the agent is alive. */
@@ -136,7 +139,8 @@ public record AgentReport(
                 Optional.of(Reason.AGENT_NOT_UNDERSTOOD),
                 /* foreignForce= */ Optional.empty(),
                 ForceReport.EMPTY,
-                /* awaitingGossip= */ Set.of());
+                /* awaitingGossip= */ Set.of(),
+                /* needsRestart= */ false);
         return new AgentReport(
                 agent, /* master= */ false, SwarmStatus.INITIAL, Containers.EMPTY, blocked, AddressReport.EMPTY);
     }

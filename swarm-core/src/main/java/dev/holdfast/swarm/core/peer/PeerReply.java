@@ -169,6 +169,7 @@ public sealed interface PeerReply {
      * @param afterSeconds the time from the failure to the force
      * @param delay the reason, if any, for waiting longer than {@code swarm.heal.hold}
      * @param delegate the agent, if any, that the peer would ask to heal instead
+     * @param restartObstacle why the peer would not restart Docker after the force, if so
      */
     record Forecast(
             Verdict verdict,
@@ -176,7 +177,8 @@ public sealed interface PeerReply {
             String explanation,
             long afterSeconds,
             Optional<Reason> delay,
-            Optional<String> delegate)
+            Optional<String> delegate,
+            Optional<String> restartObstacle)
             implements PeerReply {
         /** The predicted decision. The labels match the plans in {@code holdfast status}. */
         public enum Verdict implements LabelledEnum {

@@ -32,7 +32,8 @@ import java.util.stream.Stream;
  * <li>When the node is back in the gossip, {@link ActivateNodeRule} ends the drain.
  * </ol>
  *
- * <p>Requests are served only as part of the {@link Recovery} from a recent force.
+ * <p>Requests are served only as part of the {@link Recovery} from a recent force. At any time, a worker that has
+ * dropped itself from the gossip can ask in its report, and is then held back like a node that returns.
  */
 public final class DrainRequests {
 
@@ -76,8 +77,12 @@ public final class DrainRequests {
 
     /** Returns one drain for all requesting nodes that still need it and can be drained safely. */
     static Plan planDrain(World world) {
-        List<SwarmNode> nodes = agentsRequestingDrain(world)
-                .flatMap(agent -> findCutOffNode(agent, world).stream())
+        Stream<SwarmNode> dropped = world.nodes().stream()
+                .filter(node -> !node.isManagerByRole() && node.isReady() && NodeReturn.needsRestart(node, world))
+                .filter(_ -> world.workload().filter(Workload::usesOverlay).isPresent());
+        List<SwarmNode> nodes = Stream.concat(
+                        agentsRequestingDrain(world).flatMap(agent -> findCutOffNode(agent, world).stream()), dropped)
+                .distinct()
                 .filter(node ->
                         !node.isDrained() && findDrainBlocker(node, world).isEmpty())
                 .toList();

@@ -39,12 +39,23 @@ public final class NodeReturn {
         return heldBack(world).stream()
                 .filter(node -> !isLeftToLeader(world)
                         && !world.isOwnNode(node.id())
-                        && RejoinGossipRule.isMissingFromGossip(node.hostAddress(), world))
+                        && (RejoinGossipRule.isMissingFromGossip(node.hostAddress(), world)
+                                || needsRestart(node, world)))
                 .filter(node -> world.workload().stream()
                         .anyMatch(workload -> workload.usesOverlay()
                                 && keptTasks(node, workload).findAny().isEmpty()))
                 .map(SwarmNode::id)
                 .collect(Collectors.toSet());
+    }
+
+    /** Returns whether the agent at the node's address waits for a drain, and it is up to this manager. */
+    static boolean needsRestart(SwarmNode node, World world) {
+        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                        .filter(report -> report.healing().needsRestart()
+                                && !report.healing().observeOnly())
+                        .anyMatch(report ->
+                                report.isFromNode(node.id()) && world.peers().isAt(report.agent(), node.hostAddress()))
+                && !isLeftToLeader(world);
     }
 
     /** Returns the tasks that the node is meant to keep, which it has if it was paused and never given up. */

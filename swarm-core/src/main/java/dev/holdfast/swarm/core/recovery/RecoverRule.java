@@ -33,7 +33,7 @@ public final class RecoverRule implements Rule {
     public Plan decide(World world) {
         Recovery recovery = Recovery.of(world).orElse(null);
         if (recovery == null) {
-            return Recovery.isInDoubt(world) ? new Plan.Refuse(Reason.RESULT_UNKNOWN) : Plan.nothingToDo();
+            return Recovery.isInDoubt(world) ? new Plan.Refuse(Reason.RESULT_UNKNOWN) : DrainRequests.planDrain(world);
         }
         // The steps need a leader. The exception is a stuck daemon: the force has stopped its Swarm node without
         // starting a new one, so it gets no leader until it restarts.

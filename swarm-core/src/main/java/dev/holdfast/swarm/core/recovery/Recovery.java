@@ -297,10 +297,11 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                 .filter(entry -> entry.wasExecuted() && entry.endedAt().isYoungerThan(age, world.now()));
     }
 
-    /** Returns the node's requested drains since the force. In the journal, their reason is {@code OVERLAY_SPLIT}. */
+    /** Returns the node's requested drains since a recent force, or else in the last hour. In the journal, their reason is {@code OVERLAY_SPLIT}. */
     static Stream<ActionHistory.Entry> requestedDrains(SwarmNode node, World world) {
-        return of(world).stream()
-                .flatMap(recovery -> recovery.steps().executed(Action.DRAIN).stream())
+        return of(world)
+                .map(recovery -> recovery.steps().executed(Action.DRAIN).stream())
+                .orElseGet(() -> attemptsWithin(Outcomes.MAX_AGE, world).filter(step -> step.action() == Action.DRAIN))
                 .filter(step -> step.act().reason() == Reason.OVERLAY_SPLIT
                         && step.operation().nodeIds().contains(node.id()));
     }
@@ -361,13 +362,18 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /** Returns a refusal if the daemon cannot be restarted or would not work afterwards. */
     static Optional<Plan> checkRestartable(World world) {
+        return findRestartObstacle(world).map(text -> new Plan.Refuse(Reason.CANNOT_RESTART, text));
+    }
+
+    /** Returns why a restart of Docker would be left to the operator. */
+    public static Optional<String> findRestartObstacle(World world) {
         Optional<String> obstacle =
-                world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::startError);
+                world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::restartObstacle);
         if (world.config().heal().restartCommand().isEmpty()) {
             obstacle = Optional.of("swarm.heal.restart-docker names no command");
         } else if (world.cluster().filter(ClusterFacts::autolock).isPresent()) {
             obstacle = Optional.of("it would start locked");
         }
-        return obstacle.map(text -> new Plan.Refuse(Reason.CANNOT_RESTART, text));
+        return obstacle;
     }
 }

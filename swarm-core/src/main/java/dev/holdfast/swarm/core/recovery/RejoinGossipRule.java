@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  * <p>Docker daemons share overlay network state by gossip, and a daemon searches for gossip peers only among the
  * managers that it knew when it started. A worker that joined through a lost manager therefore never finds the
  * healer. A node that a manager {@linkplain NodeReturn#awaitingGossip holds back} for that reason restarts as soon
- * as its old tasks have ended. One that has kept its tasks through a force takes three steps:
+ * as its old tasks have ended, and so does a worker that {@linkplain #asksForDrain asks} for that. One that has kept its tasks through a force takes three steps:
  * <ol>
  * <li>Wait for a grace period, in case the daemon finds the healer by itself.
  * <li>Ask the healer's agent to drain this node ({@link #consentQuery}). {@link DrainRequests} is the other
@@ -51,13 +51,16 @@ public final class RejoinGossipRule implements Rule {
     @Override
     public List<PollRequest> pollRequests(World world) {
         if (!hasDroppedItself(world)
+                && !isDroppedWorker(world)
                 && waitingManagers(world).findAny().isEmpty()
                 && findRecentHealer(world).isEmpty()) {
             return List.of();
         }
         List<PollRequest> requests =
                 new ArrayList<>(List.of(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_NORMAL)));
-        if (needsNoDrain(world) || findHealerMissingFromGossip(world).isPresent()) {
+        if (needsNoDrain(world)
+                || isDroppedWorker(world)
+                || findHealerMissingFromGossip(world).isPresent()) {
             requests.addAll(RecoverRule.restartPollRequests(Timing.POLL_SLOW));
         }
         if (hasDroppedItself(world)) {
@@ -91,7 +94,32 @@ public final class RejoinGossipRule implements Rule {
         return isHeldBackForRestart(world) || hasDroppedItself(world);
     }
 
-    /** This never ends by itself. Only a manager acts on it, because it can pin its services first. */
+    /** Checks for {@link Overlay#hasDroppedItself} on a worker, which knows the other nodes only from their agents. */
+    public static boolean isDroppedWorker(World world) {
+        if (!world.docker().is(SwarmState.WORKER) || world.gossipPeers().isEmpty()) {
+            return false;
+        }
+        Optional<String> own = world.docker().snapshot().orElseThrow().nodeAddress();
+        return world.peers().all().stream()
+                .map(peer -> peer.report().swarm().nodeAddress())
+                .filter(address -> !address.equals(own))
+                .flatMap(Optional::stream)
+                .toList()
+                .containsAll(world.gossipPeers());
+    }
+
+    /** Returns whether such a worker would restart Docker once a manager holds it back. It can't pin its services itself. */
+    public static boolean asksForDrain(World world) {
+        return isDroppedWorker(world)
+                && world.queryResults()
+                        .get(new Query.ListGossipPeers())
+                        .orElseThrow()
+                        .wasUnchangedFor(Timing.HELD_BACK_GOSSIP)
+                && Recovery.findRestartObstacle(world).isEmpty()
+                && Recovery.mayRestart(Timing.SIDE_EFFECTS, world);
+    }
+
+    /** This never ends by itself. A manager needs no drain, because it pins its services first. */
     private static boolean hasDroppedItself(World world) {
         return world.workload().filter(Workload::usesOverlay).isPresent()
                 && world.successfulResult(new Query.InspectOverlay())
@@ -104,7 +132,8 @@ public final class RejoinGossipRule implements Rule {
     /** Unless there is a new force, the manager gives up its wait before a second restart would be due. */
     private static boolean isHeldBackForRestart(World world) {
         return waitingManagers(world)
-                        .anyMatch(manager -> isMissingFromGossip(manager.swarm().nodeAddress(), world))
+                        .anyMatch(manager -> isDroppedWorker(world)
+                                || isMissingFromGossip(manager.swarm().nodeAddress(), world))
                 && world.successfulResult(new Query.ListTaskContainers())
                         .filter(List::isEmpty)
                         .isPresent()

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
 import dev.holdfast.swarm.core.world.Measurements;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
@@ -107,15 +108,10 @@ public final class NetworkCheck {
         return List.copyOf(checks);
     }
 
-    /** Checks for {@link Overlay#hasDroppedItself} on a worker, which knows the other nodes only from their agents. */
     static Optional<CheckResult> checkWorkersGossip(World world, SwarmSnapshot snapshot) {
-        List<String> others = world.peers().all().stream()
-                .map(peer -> peer.report().swarm().nodeAddress())
-                .filter(address -> !address.equals(snapshot.nodeAddress()))
-                .flatMap(Optional::stream)
-                .toList();
-        boolean dropped = !world.gossipPeers().isEmpty() && others.containsAll(world.gossipPeers());
-        return dropped ? Optional.of(ownOverlayFault(snapshot, NO_GOSSIP)) : Optional.empty();
+        return RejoinGossipRule.isDroppedWorker(world)
+                ? Optional.of(ownOverlayFault(snapshot, NO_GOSSIP))
+                : Optional.empty();
     }
 
     static CheckResult checkOwnGossipPort(SwarmSnapshot snapshot, boolean open) {

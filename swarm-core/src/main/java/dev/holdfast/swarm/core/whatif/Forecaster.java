@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.peer.PeerReply.Forecast;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DryRun;
@@ -45,7 +46,13 @@ public final class Forecaster {
             Optional<String> delegate = HealerSelection.findDelegate(world).map(AgentReport::agent);
             long elapsedSeconds = world.now().since(realWorld.now()).toSeconds();
             Forecast forecast = new Forecast(
-                    verdictOf(plan), plan.reason(), plan.explanation(), elapsedSeconds, delayReason, delegate);
+                    verdictOf(plan),
+                    plan.reason(),
+                    plan.explanation(),
+                    elapsedSeconds,
+                    delayReason,
+                    delegate,
+                    Recovery.findRestartObstacle(realWorld));
             if (!(plan instanceof Plan.Wait wait)) {
                 return forecast;
             }

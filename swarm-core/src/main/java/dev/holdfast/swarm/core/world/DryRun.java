@@ -155,7 +155,8 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 actual.healing().blocker(),
                 /* foreignForce= */ Optional.empty(),
                 ForceReport.EMPTY,
-                Set.of());
+                Set.of(),
+                /* needsRestart= */ false);
         boolean master = loss.masters().contains(actual.agent());
         return new AgentReport(actual.agent(), master, swarm, containers, healing, actual.serving());
     }

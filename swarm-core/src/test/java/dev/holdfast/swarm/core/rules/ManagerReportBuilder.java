@@ -78,7 +78,8 @@ final class ManagerReportBuilder {
                 /* blocker= */ Optional.empty(),
                 /* foreignForce= */ Optional.empty(),
                 forces,
-                awaitingGossip);
+                awaitingGossip,
+                /* needsRestart= */ false);
         return new AgentReport(
                 agent, /* master= */ false, swarm, AgentReport.Containers.EMPTY, healing, AddressReport.EMPTY);
     }

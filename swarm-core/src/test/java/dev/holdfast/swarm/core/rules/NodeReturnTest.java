@@ -18,8 +18,10 @@ import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.recovery.NodeReturn;
+import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
 import dev.holdfast.swarm.core.world.Query;
 import java.util.List;
 import java.util.Map;
@@ -110,6 +112,17 @@ class NodeReturnTest {
                         .actionLog())
                 .isEqualTo("pause host4");
         assertThat(host.runSeconds(20).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @Test
+    void holdsNodeBackWhileItsRemovedManagerStillRuns() {
+        giveUp();
+        endOldTask()
+                .builder
+                .receiveReports(new ManagerReportBuilder(4).leader("m1").build());
+
+        assertThat(comeBack().runSeconds(30).actionLog()).isEqualTo("pause host4");
+        assertThat(agentReports().runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
     }
 
     @Test
@@ -232,6 +245,37 @@ class NodeReturnTest {
 
         assertThat(host.runSeconds(60).actionLog()).isEmpty();
         assertThat(findings(FindingCode.NETWORK_BROKEN)).hasSize(count);
+        assertThat(RejoinGossipRule.asksForDrain(host.builder.world())).isEqualTo(count > 0);
+
+        host.builder.receiveReports(
+                new ManagerReportBuilder(2).leader("m2").awaitsInGossip("m1").build());
+        assertThat(host.runSeconds(30).actionLog()).isEqualTo(count > 0 ? "restart-docker" : "");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, drain host4", "true, ''"})
+    void holdsWorkerBackThatAsksForADrain(boolean observeOnly, String actions) {
+        AgentReport worker = WorldBuilder.report(4, SwarmState.WORKER);
+        host.putNode(new NodeBuilder(4).build());
+        var asks = new AgentReport.Healing(
+                observeOnly,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                ForceReport.EMPTY,
+                Set.of(),
+                /* needsRestart= */ true);
+        host.builder.receiveReports(
+                new AgentReport("a4", false, worker.swarm(), worker.containers(), asks, worker.serving()));
+
+        assertThat(host.runSeconds(5).actionLog()).isEqualTo(actions);
+        host.tasks.add(new TaskBuilder("next", "db")
+                .nodeId(null)
+                .state(TaskState.PENDING)
+                .updatedAt(host.now())
+                .build());
+        assertThat(endOldTask().runSeconds(60).actionLog()).isEqualTo(actions);
+        assertThat(agentReports().runSeconds(5).actionLog()).isEqualTo(observeOnly ? "" : actions + "; activate host4");
     }
 
     @Test

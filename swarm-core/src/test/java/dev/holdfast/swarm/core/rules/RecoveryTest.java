@@ -237,7 +237,7 @@ class RecoveryTest {
     void neverRestartsADaemonThatWouldNotStartAgain() {
         host.force();
         DaemonInfo misconfigured =
-                new DaemonInfo(/* runId= */ Optional.of("first"), /* startError= */ Optional.of("invalid"));
+                new DaemonInfo(/* runId= */ Optional.of("first"), /* restartObstacle= */ Optional.of("invalid"));
         host.builder.stub(new Query.InspectDaemon(), new ApiReply.Ok<>(misconfigured));
         assertThat(host.runSeconds(60).actionLog()).isEqualTo("drain host2, host3");
         assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse cannot-restart");
