@@ -4,7 +4,6 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.cli.doctor.Doctor;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
@@ -67,7 +66,9 @@ record DoctorCommand(Output output) implements Subcommand {
                     this::printProgress);
         }
         // Check the file that the running agent uses.
-        Path file = cluster.flatMap(ClusterReport::configFile).map(Path::of).orElse(DefaultPaths.CONFIG_FILE);
+        Path file = cluster.flatMap(ClusterReport::configFile)
+                .map(Path::of)
+                .orElseGet(() -> ConfigFileOptions.file(parsed));
         boolean onlyAgentCanReadFile = cluster.isPresent() && !Files.isReadable(file) && !isDeleted(file);
         if (onlyAgentCanReadFile) {
             return Doctor.clusterOnlyResult(cluster.get());

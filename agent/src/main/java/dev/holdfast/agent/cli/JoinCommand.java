@@ -87,6 +87,9 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
     public ExitCode run(ParseResult parsed) throws ConfigException, ControlException, InterruptedException {
         Path file = parsed.matchedOptionValue("--output", DefaultPaths.CONFIG_FILE);
         boolean force = parsed.hasMatchedOption("--force");
+        if (!InitCommand.checkContainer(output, file)) {
+            return ExitCode.USAGE;
+        }
         try {
             InetSocketAddress address = parseAddress(parsed.matchedPositionalValue(0, ""));
             boolean keepSettings = !force && ConfigDraft.hasSettings(file);
@@ -135,7 +138,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
      * @param keepSettings whether the new configuration is based on the existing file, and not on the member's
      *     settings
      */
-    private void join(ParseResult parsed, JoinClient client, ClusterSecret secret, Path file, boolean keepSettings)
+    void join(ParseResult parsed, JoinClient client, ClusterSecret secret, Path file, boolean keepSettings)
             throws InitRefusedException, InterruptedException, ConfigException, IOException {
         PeerReply.Settings cluster = client.ask(new PeerRequest.Settings(), PeerReply.Settings.class);
         SharedSettings shared = SharedSettings.parse(String.join("\n", cluster.lines()));

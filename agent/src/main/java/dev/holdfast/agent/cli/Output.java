@@ -7,6 +7,7 @@ import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.io.PrintWriter;
 import java.util.List;
 
@@ -54,6 +55,20 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
             err.println("error: " + fault.message());
         }
         return ExitCode.CONFIGURATION;
+    }
+
+    /** Prints the problems of this process's container, and returns whether the command may go on. */
+    boolean reportContainer(List<Finding> findings) {
+        boolean fit = findings.stream().noneMatch(Finding::isError);
+        findings.stream()
+                .filter(fit ? Finding::isProblem : Finding::isError)
+                .forEach(finding -> err.println(
+                        fit
+                                ? "warning: " + finding.text() + " To do: " + String.join(" ", finding.remedy())
+                                : "error: " + finding.text() + " ["
+                                        + finding.code().label() + "]"));
+        err.flush();
+        return fit;
     }
 
     /** Prints the reason for a failure in one line. */

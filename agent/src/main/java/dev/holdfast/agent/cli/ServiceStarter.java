@@ -2,6 +2,7 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.runtime.DefaultPaths;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import java.nio.file.Path;
 
 /** Offers to enable and start Holdfast's systemd service, as the last step of {@code init} and {@code join}. */
@@ -26,7 +27,11 @@ record ServiceStarter(Output output, KeepalivedSwitch.Systemctl systemctl) {
         boolean accepted = canOffer
                 && output.terminal().confirm("Start Holdfast now, and at each boot?", /* defaultAnswer= */ true);
         if (!accepted) {
-            output.out().println("To start Holdfast: " + ControlClient.START_COMMAND);
+            output.out()
+                    .println("To start Holdfast: "
+                            + (HostCommands.isStartedByHand()
+                                    ? HostCommands.dockerRun(/* hasFile= */ true)
+                                    : ControlClient.START_COMMAND));
             return ExitCode.DONE;
         }
         boolean started = systemctl.succeeds("enable holdfast") && systemctl.succeeds("restart holdfast");

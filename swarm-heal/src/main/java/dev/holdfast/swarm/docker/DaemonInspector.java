@@ -26,10 +26,22 @@ final class DaemonInspector {
      */
     static ApiReply<DaemonInfo> read(DockerApi api, Optional<Path> settingsFile) {
         return readRunId(api)
-                .flatMap(runId -> readVersion(api).map(version -> {
+                .flatMap(runId -> readVersion(api).flatMap(version -> {
                     Optional<String> startError = settingsFile.flatMap(file -> findStartError(file, version));
-                    return new DaemonInfo(runId, startError);
+                    return checkAgentReturns(api).map(obstacle -> new DaemonInfo(runId, startError.or(() -> obstacle)));
                 }));
+    }
+
+    /** A restart stops the agent's container. If that stayed stopped, nobody would end the drain of this node. */
+    private static ApiReply<Optional<String>> checkAgentReturns(DockerApi api) {
+        if (!OwnContainer.exists()) {
+            return new ApiReply.Ok<>(Optional.empty());
+        }
+        ApiReply<OwnContainer> reply = OwnContainer.inspect(api.client(), api.timeout());
+        return reply instanceof ApiReply.Refused<OwnContainer>
+                ? new ApiReply.Ok<>(Optional.of("Docker does not know the agent's container"))
+                : reply.map(own -> Optional.of("the agent's container lacks --restart always")
+                        .filter(_ -> !own.returnsWithDocker()));
     }
 
     private static ApiReply<String> readVersion(DockerApi api) {
@@ -61,7 +73,7 @@ final class DaemonInspector {
             ObjectReader reader = before23
                     ? DockerJson.JSON.reader()
                     : DockerJson.JSON.reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-            JsonNode settings = reader.readTree(Files.readAllBytes(file));
+            JsonNode settings = reader.readTree(Files.readAllBytes(OwnContainer.hostFile(file)));
             if (before23 && settings.isMissingNode()) {
                 return Optional.of(invalid);
             }

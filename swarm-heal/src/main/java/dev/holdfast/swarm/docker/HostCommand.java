@@ -4,24 +4,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Restarts Docker when the agent itself runs in a container. The restart command runs in a short-lived
  * privileged container that enters the host's mount namespace.
  */
 public final class HostCommand {
-    /**
-     * Extracts the container id from {@code mountinfo}. Docker mounts {@code /etc/hostname} from a directory that is
-     * named after the id.
-     */
-    private static final Pattern OWN_CONTAINER_ID = Pattern.compile("/([0-9a-f]{64})/hostname /etc/hostname ");
 
     private HostCommand() {}
 
@@ -31,27 +21,7 @@ public final class HostCommand {
      */
     public static ApiReply<String> restartDocker(DockerConnection client, List<String> command, Duration timeout) {
         DockerApi api = new DockerApi(client, timeout);
-        return findOwnContainerId()
-                .flatMap(id -> api.get("/containers/" + id + "/json", JsonNode.class))
-                .flatMap(ownContainer -> {
-                    // With any other policy the agent might not restart, and its node would stay drained.
-                    if (!ownContainer
-                            .at("/HostConfig/RestartPolicy/Name")
-                            .asText()
-                            .equals("always")) {
-                        return failure("the agent's container needs the restart policy always");
-                    }
-                    return run(api, ownContainer.path("Image").asText(), command);
-                });
-    }
-
-    private static ApiReply<String> findOwnContainerId() {
-        try {
-            Matcher id = OWN_CONTAINER_ID.matcher(Files.readString(Path.of("/proc/self/mountinfo")));
-            return id.find() ? new ApiReply.Ok<>(id.group(1)) : failure("the agent can't find its own container");
-        } catch (IOException e) {
-            return failure(e.toString());
-        }
+        return OwnContainer.inspect(client, timeout).flatMap(own -> run(api, own.image(), command));
     }
 
     private static ApiReply<String> run(DockerApi api, String image, List<String> command) {

@@ -34,7 +34,7 @@ record MountTable(Map<String, String> types) {
         return parse(read("/proc/self/mounts") + read("/proc/1/mounts"));
     }
 
-    private static String read(String file) {
+    static String read(String file) {
         try {
             return new String(Files.readAllBytes(Path.of(file)), StandardCharsets.UTF_8);
         } catch (IOException _) {
@@ -55,6 +55,19 @@ record MountTable(Map<String, String> types) {
 
     static boolean isSharedType(String type) {
         return SHARED_TYPES.matcher(type).matches();
+    }
+
+    /** Returns whether the path is in a mount other than the root, and not in memory. */
+    boolean isOnVolume(Path path) {
+        for (Path folder = path.toAbsolutePath().normalize();
+                folder != null && folder.getNameCount() > 0;
+                folder = folder.getParent()) {
+            String type = types.get(folder.toString());
+            if (type != null) {
+                return !type.equals("tmpfs");
+            }
+        }
+        return false;
     }
 
     boolean isShared(String path) {

@@ -2,14 +2,21 @@ package dev.holdfast.agent.cli.doctor;
 
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.TrackConfig;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.docker.DockerConnection;
+import dev.holdfast.swarm.docker.DockerServiceGateway;
+import dev.holdfast.swarm.docker.OwnContainer;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -27,6 +34,10 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
         progress.accept("Docker");
         if (agentRuns && Files.exists(socket) && !Files.isWritable(socket)) {
             // This user lacks access to the socket, but the running agent may well have it.
+            return;
+        }
+        if (!Files.exists(socket) && OwnContainer.exists()) {
+            // ContainerSetup names the missing mount.
             return;
         }
         if (!Files.exists(socket) && !expectsDocker()) {
@@ -54,6 +65,25 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
         } else {
             results.addCheck(List.of());
         }
+    }
+
+    /** Says what the encrypted overlay networks need, if there are any. No test packet can stand in for theirs. */
+    Optional<String> describeEncryptedNetworks() {
+        if (!config.swarm().enabled()
+                || !acceptsConnections(Path.of(config.swarm().dockerHost().getPath()))) {
+            return Optional.empty();
+        }
+        var reply = new DockerServiceGateway(new DockerConnection(config.swarm().dockerHost())).listOverlayNetworks();
+        List<String> names = reply instanceof ApiReply.Ok<List<OverlayNetwork>>(var networks)
+                ? networks.stream()
+                        .filter(OverlayNetwork::encrypted)
+                        .map(OverlayNetwork::name)
+                        .toList()
+                : List.of();
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of("IP protocol 50 (ESP), which your encrypted networks need between the hosts: "
+                        + Excerpt.join(", ", names) + ". With ufw: sudo ufw allow proto esp from NETWORK");
     }
 
     /** Returns whether a missing socket is a problem: Docker is installed, or an instance requires a Swarm. */

@@ -1,9 +1,11 @@
 package dev.holdfast.agent.cli.doctor;
 
 import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.cluster.survey.ContainerSetup;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostFindings;
+import dev.holdfast.agent.runtime.Capability;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.HoldfastConfig;
@@ -23,6 +25,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Runs the checks of {@code holdfast doctor}: the configuration file, scripts, capabilities, Docker's socket,
@@ -129,8 +132,12 @@ public final class Doctor {
         if (cluster.isEmpty()) {
             // A running agent has its capabilities, even if this user does not.
             checkCapabilities();
+            ContainerSetup.inspect(config.swarm().dockerHost())
+                    .ifPresent(container -> results.addCheck(
+                            container.checkAccess(config.node(), config.swarm().enabled())));
         }
-        new DockerSocketCheck(config, results, progress).run(/* agentRuns= */ cluster.isPresent());
+        DockerSocketCheck docker = new DockerSocketCheck(config, results, progress);
+        docker.run(/* agentRuns= */ cluster.isPresent());
         new NetworkChecks(config, fix, host, results, progress).run();
         List<String> untestedTraffic;
         if (cluster.isPresent()) {
@@ -144,12 +151,13 @@ public final class Doctor {
                 results.checkCount(),
                 RootCauses.group(results.findings()),
                 results.skippedChecks(),
-                untestedTraffic,
+                Stream.concat(untestedTraffic.stream(), docker.describeEncryptedNetworks().stream())
+                        .toList(),
                 untestedTraffic.isEmpty() ? List.of() : FirewallAdvice.commandsToOpenAllPorts(config));
     }
 
     private void checkCapabilities() {
-        OptionalLong effective = host.readCapabilities();
+        OptionalLong effective = Capability.ofThisProcess();
         if (effective.isPresent()) {
             results.addCheck(SystemSettingsCheck.checkCapabilities(
                     effective.getAsLong(), config.vrrp().realTime()));
@@ -196,7 +204,8 @@ public final class Doctor {
                 .filter(warning -> warning.reason() != ConfigWarning.WarningReason.INTERFACE_MISSING
                         && warning.reason() != ConfigWarning.WarningReason.INTERFACE_IS_PORT)
                 .toList();
-        List<Finding> problems = HostFindings.ofWarnings(warnings, fix.file().toString(), config.node());
+        List<Finding> problems =
+                HostFindings.ofWarnings(warnings, fix.file().toString(), config.node(), ConfigWarning::message);
         results.addCheck(problems);
         // The remaining warnings are too minor to be findings, so they are only counted.
         if (warnings.size() > problems.size()) {

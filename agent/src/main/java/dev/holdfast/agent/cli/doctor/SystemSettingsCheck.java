@@ -1,12 +1,12 @@
 package dev.holdfast.agent.cli.doctor;
 
+import dev.holdfast.agent.runtime.Capability;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -19,11 +19,6 @@ final class SystemSettingsCheck {
     private static final Pattern KEEP_CONFIGURATION =
             Pattern.compile("(?m)^\\s*KeepConfiguration\\s*=\\s*(yes|true|on|1|static)\\s*$");
 
-    /** The bit number of each required capability; see capabilities(7). */
-    private static final Map<String, Integer> REQUIRED_CAPABILITIES = Map.of("CAP_NET_ADMIN", 12, "CAP_NET_RAW", 13);
-
-    private static final int CAP_SYS_NICE_BIT = 23;
-
     private SystemSettingsCheck() {}
 
     /**
@@ -34,17 +29,15 @@ final class SystemSettingsCheck {
      */
     static List<Finding> checkCapabilities(long effective, boolean realTime) {
         List<Finding> findings = new ArrayList<>();
-        REQUIRED_CAPABILITIES.forEach((name, bit) -> {
-            if ((effective >>> bit & 1) == 0) {
-                findings.add(new Finding(
-                        FindingCode.CAPABILITY_MISSING,
-                        name,
-                        "This process lacks " + name,
-                        "The agent can't run without it.",
-                        "sudo holdfast doctor   # in a container: --cap-add " + name.substring("CAP_".length())));
-            }
-        });
-        if (realTime && (effective >>> CAP_SYS_NICE_BIT & 1) == 0) {
+        for (Capability missing : Capability.missingFrom(effective)) {
+            findings.add(new Finding(
+                    FindingCode.CAPABILITY_MISSING,
+                    "CAP_" + missing,
+                    "This process lacks CAP_" + missing,
+                    "The agent can't run without it.",
+                    "sudo holdfast doctor   # in a container: --cap-add " + missing));
+        }
+        if (realTime && !Capability.SYS_NICE.isIn(effective)) {
             findings.add(new Finding(
                     FindingCode.REAL_TIME_REFUSED,
                     "CAP_SYS_NICE",

@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.HostCommand;
+import dev.holdfast.swarm.docker.OwnContainer;
 import dev.holdfast.swarm.probe.HalfOpenSocket;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
@@ -20,7 +21,6 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
@@ -69,7 +69,7 @@ public final class LinuxHostGateway implements HostGateway {
     @Override
     public ApiReply<String> restartDocker(List<String> command) {
         // An agent in a container cannot run the host's commands directly.
-        if (System.getenv().containsKey("HOLDFAST_CONTAINER")) {
+        if (OwnContainer.exists()) {
             return HostCommand.restartDocker(new DockerConnection(dockerHost), command, COMMAND_TIMEOUT);
         }
         // The initial value remains only if the thread is interrupted before the command has a result.
@@ -133,11 +133,9 @@ public final class LinuxHostGateway implements HostGateway {
             }
             try (Socket socket = HalfOpenSocket.connect(server, LOCAL_TIMEOUT)) {
                 return TcpConnections.hasServerEnd(server, (InetSocketAddress) socket.getLocalSocketAddress());
-            } catch (SocketTimeoutException e) {
-                // Once its backlog is full, the placeholder no longer answers.
-                return TcpConnections.hasBacklog(server);
             }
         } catch (IOException | SystemCallException e) {
+            // That includes a time-out: a backlog may be days old, and a lost host delays connections too.
             LOG.debug("Swarm: {}", e.getMessage());
             return false;
         }

@@ -51,6 +51,8 @@ public final class InitRefusedException extends Exception {
         ADVERTS_SUSPECT,
         /** The requested virtual router id differs from the one that advertises the address. */
         OTHER_ID,
+        /** Another virtual router has the id that a container would use. */
+        ID_TAKEN,
         /** Unicast was requested, and the address is advertised by multicast. */
         OTHER_TRANSPORT,
         /** The address is advertised by unicast, and the peers are unknown. */

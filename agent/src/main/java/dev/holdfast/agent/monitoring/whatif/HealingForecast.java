@@ -79,7 +79,9 @@ public record HealingForecast(
                 host + " heals it " + TextFormat.roughDuration(forecast.afterSeconds())
                         + " after the loss, or as soon as Docker has noticed it." + delay
                         + " Healing stops the service containers on " + host
-                        + ", and restarts Docker there.";
+                        + forecast.restartObstacle()
+                                .map(obstacle -> ". You must then restart Docker there yourself: " + obstacle + ".")
+                                .orElse(", and restarts Docker there.");
             case WOULD_FORCE -> host + " could heal it, but its policy is observe.";
             case REFUSE, NOTHING_TO_DO -> host + " does not heal it: " + explanation;
             case UNKNOWN -> host + " can't tell yet whether it heals it: " + explanation;

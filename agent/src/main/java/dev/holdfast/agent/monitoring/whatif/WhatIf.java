@@ -170,7 +170,7 @@ public record WhatIf(
                 case TWO_MASTERS, ADDRESS_CONFLICT, ADVERTS_REFUSED ->
                     notes.add(
                             "Some hosts don't hear each other now, so this forecast may be wrong. See: holdfast status");
-                case DATA_NOT_PINNED, HEALING_BLOCKED ->
+                case DATA_NOT_PINNED, HEALING_BLOCKED, CONTAINER_LIMITED ->
                     notes.add(finding.text() + " To fix it: " + String.join("; ", finding.remedy()));
                 default -> {}
             }

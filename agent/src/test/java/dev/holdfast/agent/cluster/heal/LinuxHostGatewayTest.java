@@ -56,14 +56,14 @@ class LinuxHostGatewayTest {
     }
 
     @Test
-    void takesSocketWithFullBacklogForPlaceholder() throws IOException {
+    void takesTimeOutForNoEvidenceDespiteBacklog() throws IOException {
         // Linux queues one connection more than the backlog.
         try (ServerSocket placeholder = new ServerSocket(0, /* backlog= */ 1);
                 Socket _ = new Socket(InetAddress.ofLiteral("127.0.0.1"), placeholder.getLocalPort());
                 Socket _ = new Socket(InetAddress.ofLiteral("127.0.0.1"), placeholder.getLocalPort())) {
             assertThat(host.endsAtPlaceholder(
                             new Endpoint("127.0.0.1", placeholder.getLocalPort()), /* inMesh= */ true))
-                    .isTrue();
+                    .isFalse();
         }
     }
 }

@@ -283,7 +283,8 @@ class WhatIfTest {
                 /* explanation= */ "",
                 /* afterSeconds= */ 30,
                 /* delay= */ Optional.empty(),
-                /* delegate= */ Optional.empty());
+                /* delegate= */ Optional.empty(),
+                /* restartObstacle= */ Optional.empty());
     }
 
     private static String text(JsonNode forecast) {

@@ -25,8 +25,8 @@ class HostCommandsTest {
             journalctl -u holdfast | grep hook ; sudo docker logs holdfast 2>&1 | grep hook
             """)
     void replacesPackageCommandsOnce(String text, String expected) {
-        assertThat(HostCommands.forContainer(text)).isEqualTo(expected);
-        assertThat(HostCommands.forContainer(expected)).isEqualTo(expected);
+        assertThat(HostCommands.forContainer(text, /* compose= */ true)).isEqualTo(expected);
+        assertThat(HostCommands.forContainer(expected, /* compose= */ true)).isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -39,7 +39,7 @@ class HostCommandsTest {
                 "sudo systemctl restart docker"
             })
     void keepsOtherText(String text) {
-        assertThat(HostCommands.forContainer(text)).isEqualTo(text);
+        assertThat(HostCommands.forContainer(text, /* compose= */ true)).isEqualTo(text);
     }
 
     /** The commands that are left out are never suggested. */
@@ -48,8 +48,26 @@ class HostCommandsTest {
         assertThat(Pattern.compile("(?m)^## ((?!run|completion|help|version)[a-z]+)")
                         .matcher(Files.readString(Path.of("../docs/reference/commands.md")))
                         .results()
-                        .map(heading -> HostCommands.forContainer("sudo holdfast " + heading.group(1))))
+                        .map(heading ->
+                                HostCommands.forContainer("sudo holdfast " + heading.group(1), /* compose= */ true)))
                 .hasSizeGreaterThan(20)
                 .allMatch(command -> command.startsWith("sudo docker "));
+    }
+
+    @Test
+    void suggestsNoComposeToContainerStartedByHand() {
+        String expected = "sudo docker run -it --network host -v /etc/holdfast:/etc/holdfast --rm holdfast join cube01";
+
+        assertThat(HostCommands.forContainer("sudo holdfast join cube01", /* compose= */ false))
+                .isEqualTo(expected);
+        assertThat(HostCommands.forContainer(expected, /* compose= */ false)).isEqualTo(expected);
+    }
+
+    @Test
+    void printsTheLineOfTheReadme() throws IOException {
+        assertThat(Files.readString(Path.of("../README.md"))
+                        .replace("\\\n  ", "")
+                        .lines())
+                .contains(HostCommands.dockerRun(/* hasFile= */ false));
     }
 }

@@ -6,7 +6,7 @@ import java.util.Optional;
  * Facts about the running Docker daemon, which show whether a restart is safe and whether one has happened.
  *
  * @param runId an opaque id that changes with each start of the daemon, if one is available
- * @param startError the problem in {@code daemon.json}, if any, that would prevent the daemon from starting
- *     again
+ * @param restartObstacle what would keep the daemon or the agent from starting again, such as a fault in
+ *     {@code daemon.json}
  */
-public record DaemonInfo(Optional<String> runId, Optional<String> startError) {}
+public record DaemonInfo(Optional<String> runId, Optional<String> restartObstacle) {}

@@ -38,7 +38,12 @@ final class DockerFindings {
         boolean changedRecently = poll.unchangedSince().isYoungerThan(STARTUP_GRACE_PERIOD, poll.receivedAt());
         return switch (snapshot.state()) {
             case HAS_LEADER -> checkFaultTolerance(world);
-            case NO_LEADER -> noLeader("The Swarm has no leader", "Nothing can be started or moved.");
+            case NO_LEADER ->
+                List.of(Finding.of(
+                        FindingCode.SWARM_NO_LEADER,
+                        Finding.SWARM,
+                        "The Swarm has no leader",
+                        "Nothing can be started or moved."));
             case ELECTING -> leaderUnknown(host);
             case STARTING -> changedRecently ? List.of() : leaderUnknown(host);
             case LOCKED ->
@@ -67,13 +72,11 @@ final class DockerFindings {
     }
 
     private static List<Finding> leaderUnknown(String host) {
-        return noLeader(
+        return List.of(new Finding(
+                FindingCode.SWARM_NO_LEADER,
+                Finding.SWARM,
                 "Docker on " + host + " can't tell whether the Swarm has a leader",
-                "During an election that is normal.");
-    }
-
-    private static List<Finding> noLeader(String title, String detail) {
-        return List.of(Finding.of(FindingCode.SWARM_NO_LEADER, Finding.SWARM, title, detail));
+                Advice.remedy(FindingCode.SWARM_NO_LEADER)));
     }
 
     private static List<Finding> dockerDown(World world, SwarmSnapshot snapshot, String host) {
