@@ -28,7 +28,9 @@ RUN command -v curl \
  || { apt-get update && apt-get install -y --no-install-recommends ca-certificates curl && rm -rf /var/lib/apt/lists/*; }
 COPY --from=build /src/agent/target/holdfast /usr/lib/holdfast
 COPY deploy/oci/entrypoint deploy/oci/healthcheck /usr/lib/holdfast/lib/
+# Java takes the time zone from the name that /etc/localtime links to, which a mount would not change.
 RUN mkdir -p /etc/holdfast /run/holdfast /var/lib/holdfast \
+ && rm -f /etc/localtime /etc/timezone \
  && ln -s ../lib/holdfast/bin/holdfast /usr/bin/holdfast \
  && holdfast version
 
@@ -44,4 +46,4 @@ LABEL org.opencontainers.image.title="Holdfast" \
 ENV LANG=C.UTF-8 HOLDFAST_CONTAINER=1
 HEALTHCHECK --interval=30s --timeout=20s --start-period=30s --retries=2 CMD ["/usr/lib/holdfast/lib/healthcheck"]
 ENTRYPOINT ["/usr/lib/holdfast/lib/entrypoint"]
-CMD ["run", "-c", "/etc/holdfast/holdfast.conf"]
+CMD ["run"]

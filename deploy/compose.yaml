@@ -4,7 +4,18 @@
 services:
   holdfast:
     image: holdfast:1.0.0-rc.1
+    build: ..
     container_name: holdfast
+    environment:
+      # So that the commands which Holdfast prints use Compose.
+      HOLDFAST_CONTAINER: compose
+      # Instead of init and join, you can set these in a file .env beside this one.
+      HOLDFAST_VIP:
+      HOLDFAST_TOKEN:
+      HOLDFAST_INTERFACE:
+      HOLDFAST_ALERTS:
+      HOLDFAST_PRIORITY:
+      HOLDFAST_VIRTUAL_ROUTER_ID:
     # The agent manages the host's addresses and packets.
     network_mode: host
     # Process trackers and scripts such as "pgrep haproxy" look for the host's processes. The host also reaps what a script leaves behind.
@@ -28,6 +39,10 @@ services:
       - /etc/docker:/etc/docker:ro
       # So that a heal keeps the node's --listen-addr and --data-path-addr. With another data-root, change both paths.
       - /var/lib/docker/swarm:/var/lib/docker/swarm:ro
+      # The host's certificates, for an alert URL with a private CA, and its time zone.
+      - /etc/ssl/certs:/etc/ssl/certs:ro
+      - /etc/localtime:/etc/localtime:ro
+      - /usr/share/zoneinfo:/usr/share/zoneinfo:ro
     logging:
       driver: json-file
       options: { max-size: 10m, max-file: "3" }

@@ -1,11 +1,12 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.ContainerImage.ROOT;
+import static dev.holdfast.lab.ContainerImage.on;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +14,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The container image on real engines, run by Compose with the shipped file and the commands of the how-to. */
@@ -22,65 +22,15 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @ResourceLock("engines")
 @Timeout(value = 25, unit = TimeUnit.MINUTES)
 class ContainerTest {
-    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+
     private static final Duration SOON = Duration.ofSeconds(90);
     private static final Duration LONG = Duration.ofMinutes(5);
     private static final String AGENT = "agent.Main run";
     private static final String START = "To start Holdfast: sudo docker compose up -d";
 
-    @TempDir
-    private static Path folder;
-
-    private static Path archive;
-
-    /**
-     * Builds the Dockerfile from the sources, once for all tests. Lab hosts reach no registry, so stand-ins replace its
-     * base images: Debian's packages, with this machine's JDK, Maven and local repository.
-     */
-    private static void buildImage(Dockerd engine) {
-        if (archive != null) {
-            return;
-        }
-        Command.run(LONG, List.of("env", "--chdir=" + ROOT, "sh", "-ec", """
-                deploy/common/unpack-debian $(dpkg --print-architecture) target/debian/container \\
-                  base-files,base-passwd,libc-bin,libstdc++6,zlib1g,dash,bash,coreutils,findutils,grep,sed,util-linux,curl
-                ./mvnw --quiet -pl agent -am dependency:go-offline
-                maven=$(./mvnw --batch-mode --version | sed -n 's/^Maven home: //p')
-                cp -a target/debian/container $0
-                        mkdir -p $0/root/.m2 $0/usr/lib/jvm
-                cp -rL "$maven" $0/maven
-                cp -rL "$(.mvn/find-jdk)" $0/usr/lib/jvm/ || true  # A distribution's JDK has dangling links.
-                cp -r ~/.m2/repository $0/root/.m2/
-                ln -s /maven/bin/mvn $0/usr/bin/
-                """, folder + "/tools"))
-                .orThrow();
-        Path saved = folder.resolve("image.tar");
-        engine.host()
-                .exec(
-                        Duration.ofMinutes(12),
-                        "env",
-                        "--chdir=" + ROOT,
-                        "DOCKER_HOST=" + engine.url(),
-                        "sh",
-                        "-ec",
-                        """
-                tar -c -C target/debian/container . | docker import - lab/debian
-                tar -c -C %s/tools . | docker import - lab/maven
-                DOCKER_BUILDKIT=0 BUILD_IMAGE=lab/maven BASE_IMAGE=lab/debian ./dev image
-                docker save --output %s holdfast
-                """.formatted(folder, saved));
-        archive = saved;
-    }
-
-    private static String on(Dockerd engine, String script) {
-        return engine.host()
-                .exec(LONG, "env", "DOCKER_HOST=" + engine.url(), "sh", "-ec", script)
-                .strip();
-    }
-
     /** Lab hosts share one file system, so the host's paths of the volumes change. Nothing else does. */
     private static void install(Dockerd engine) throws IOException {
-        on(engine, "docker load --input " + archive);
+        ContainerImage.load(engine);
         engine.host()
                 .write(
                         "compose.yaml",
@@ -157,7 +107,7 @@ class ContainerTest {
                 .toList();
         for (Dockerd engine : engines) {
             engine.awaitReady();
-            buildImage(engine);
+
             install(engine);
         }
         return engines;

@@ -1,11 +1,15 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.runtime.ConfigSupplier;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.keepalived.KeepalivedImporter;
+import dev.holdfast.swarm.docker.OwnContainer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import picocli.CommandLine.Model.ArgGroupSpec;
@@ -52,7 +56,26 @@ final class ConfigFileOptions {
             throw new ParameterException(
                     parsed.commandSpec().commandLine(), CONFIG_ID + " only works with --keepalived-conf");
         }
+        if (usesEnvironment(parsed)) {
+            return stateDir(parsed).resolve("environment.conf");
+        }
         return parsed.matchedOptionValue(KEEPALIVED, parsed.matchedOptionValue("-c", DefaultPaths.CONFIG_FILE));
+    }
+
+    static Path stateDir(ParseResult parsed) {
+        return parsed.matchedOptionValue("--state-dir", DefaultPaths.STATE_DIR);
+    }
+
+    /** Returns whether this is a container without a file of its own, for which {@link EnvironmentSetup} writes one. */
+    static boolean usesEnvironment(ParseResult parsed) {
+        try {
+            return OwnContainer.exists()
+                    && !isFileSpecified(parsed)
+                    && !ConfigDraft.hasSettings(DefaultPaths.CONFIG_FILE);
+        } catch (IOException | UncheckedIOException e) {
+            // The loader names the fault.
+            return false;
+        }
     }
 
     /** Returns whether the command line specifies a file in either format. */

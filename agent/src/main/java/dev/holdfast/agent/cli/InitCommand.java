@@ -2,8 +2,10 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.cli.init.InitConfigFile;
+import dev.holdfast.agent.cluster.survey.ContainerSetup;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
+import dev.holdfast.agent.cluster.survey.VipScan;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.TextFormat;
@@ -92,6 +94,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) {
         Path file = parsed.matchedOptionValue("--output", DefaultPaths.CONFIG_FILE);
+        if (!checkContainer(output, file)) {
+            return ExitCode.USAGE;
+        }
         try {
             boolean hasExistingConfig = !file.equals(STDOUT) && ConfigDraft.hasSettings(file);
             boolean force = parsed.hasMatchedOption("--force");
@@ -102,6 +107,14 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             boolean canImport = !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf);
             if (canImport && confirm(parsed, "Take over " + keepalivedConf + "?", /* defaultAnswer= */ true)) {
                 return importKeepalived(parsed, file);
+            }
+
+            if (!parsed.hasMatchedOption("--vip") && !canImport) {
+                String hint = "Coming from keepalived? " + VipScan.describeMissingKeepalivedConf();
+                if (parsed.hasMatchedOption("--yes") || !output.terminal().isInteractive()) {
+                    throw new IllegalArgumentException("--vip ADDRESS[/PREFIX] is missing. " + hint);
+                }
+                output.err().println(hint);
             }
             HostSurvey host = HostSurvey.collect(dockerHost());
             InitWizard wizard = new InitWizard(output, parsed, host);
@@ -185,6 +198,11 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         output.out()
                 .println("Switch before the next boot, or both programs claim the address:\n    "
                         + KeepalivedSwitch.MANUAL_COMMAND);
+        if (!canSwitch) {
+            output.out()
+                    .println(
+                            "If keepalived runs in a container, end it with sudo docker stop NAME, and remove it. Then start Holdfast.");
+        }
         return ExitCode.DONE;
     }
 
@@ -281,7 +299,16 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         output.err().print(TextFormat.findings(HostSurvey.inspectSwarm(dockerHost())));
     }
 
-    private static URI dockerHost() {
+    /** Returns whether a configuration can be made here and will last. If not, says why. */
+    static boolean checkContainer(Output output, Path file) {
+        Optional<Path> folder =
+                Optional.ofNullable(file.toAbsolutePath().getParent()).filter(_ -> !file.equals(STDOUT));
+        return output.reportContainer(ContainerSetup.inspect(dockerHost())
+                .map(container -> container.checkForWriting(HoconLoader.kernelHostName(), folder))
+                .orElse(List.of()));
+    }
+
+    static URI dockerHost() {
         return URI.create(SwarmConfig.dockerHostOf(System.getenv()));
     }
 }

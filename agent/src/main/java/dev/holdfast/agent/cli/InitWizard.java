@@ -137,7 +137,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                 text -> InitDefaults.parseVip(text, host));
     }
 
-    private InterfaceInfo chooseInterface(VipAddress vip) {
+    InterfaceInfo chooseInterface(VipAddress vip) {
         Optional<String> defaultName =
                 InitDefaults.findInterface(vip.address(), host).map(InterfaceInfo::name);
         return optionOrPrompt("--interface", "The network interface", defaultName, this::requireInterface);
@@ -257,7 +257,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
         return id;
     }
 
-    private static int parseRouterId(String text) {
+    static int parseRouterId(String text) {
         if (!text.matches("\\d{1,3}") || Integer.parseInt(text) < 1 || Integer.parseInt(text) > MAX_ROUTER_ID) {
             throw new IllegalArgumentException("\"" + text + "\" is not a virtual router id of 1..255");
         }

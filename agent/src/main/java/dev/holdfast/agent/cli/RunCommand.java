@@ -1,14 +1,21 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.cluster.survey.ContainerSetup;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.agent.runtime.StartupException;
+import dev.holdfast.agent.runtime.text.HostCommands;
+import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.docker.OwnContainer;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
 /** Implements {@code holdfast run}, which runs the agent in the foreground until a signal stops it. */
 record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
-    private static final Path DEFAULT_STATE_DIR = Path.of("/var/lib/holdfast");
 
     @Override
     public CommandSpec spec() {
@@ -17,19 +24,46 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
                 .addOption(ConfigFileOptions.configIdOption())
                 .addOption(CommonOptions.runDirOption())
                 .addOption(CommonOptions.pathOption(
-                        "--state-dir", "DIR", "for state that must survive a restart (" + DEFAULT_STATE_DIR + ")"));
+                        "--state-dir",
+                        "DIR",
+                        "for state that must survive a restart (" + DefaultPaths.STATE_DIR + ")"));
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) throws ConfigException {
+    public ExitCode run(ParseResult parsed) throws ConfigException, InterruptedException {
+        Path stateDir = ConfigFileOptions.stateDir(parsed);
+        if (OwnContainer.exists()) {
+            boolean hasFile = !ConfigFileOptions.usesEnvironment(parsed);
+            if (!checkContainer(parsed, hasFile, stateDir)) {
+                output.err().println("This works, on each host: " + HostCommands.dockerRun(hasFile));
+                return ExitCode.USAGE;
+            }
+            EnvironmentSetup setup = new EnvironmentSetup(output, ConfigFileOptions.file(parsed), System.getenv());
+            if (hasFile) {
+                setup.warnOfUnusedVariables();
+            } else if (!setup.write()) {
+                return ExitCode.CONFIGURATION;
+            }
+        }
         try {
-            runner.run(
-                    ConfigFileOptions.configSupplier(parsed),
-                    CommonOptions.runDir(parsed),
-                    parsed.matchedOptionValue("--state-dir", DEFAULT_STATE_DIR));
+            runner.run(ConfigFileOptions.configSupplier(parsed), CommonOptions.runDir(parsed), stateDir);
             return ExitCode.DONE;
         } catch (StartupException e) {
             return output.reportFailure(String.valueOf(e.getMessage()));
         }
+    }
+
+    private boolean checkContainer(ParseResult parsed, boolean hasFile, Path stateDir) throws ConfigException {
+        // A pipe can be read only once.
+        Optional<SwarmConfig> swarm = hasFile && Files.isRegularFile(ConfigFileOptions.file(parsed))
+                ? Optional.of(ConfigFileOptions.loadForCheck(parsed).config().swarm())
+                : Optional.empty();
+        return output.reportContainer(
+                ContainerSetup.inspect(swarm.map(SwarmConfig::dockerHost).orElseGet(InitCommand::dockerHost))
+                        .orElseThrow()
+                        .checkForAgent(
+                                HoconLoader.kernelHostName(),
+                                swarm.map(SwarmConfig::enabled).orElse(true),
+                                stateDir));
     }
 }

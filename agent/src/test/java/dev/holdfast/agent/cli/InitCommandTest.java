@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.runtime.DefaultPaths;
+import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.PrintWriter;
@@ -150,7 +151,8 @@ class InitCommandTest {
         assertThat(file).doesNotExist();
         assertThat(check.run(new CommandLine(check.spec()).parseArgs(keepalived.toString())))
                 .isEqualTo(ExitCode.CONFIGURATION);
-        assertThat(HostFindings.ofWarnings(ConfigLoader.loadForCheck(keepalived).warningsOnThisHost(), "", "a"))
+        assertThat(HostFindings.ofWarnings(
+                        ConfigLoader.loadForCheck(keepalived).warningsOnThisHost(), "", "a", ConfigWarning::message))
                 .anyMatch(problem -> problem.code() == FindingCode.SCRIPT_ADDRESSES_KEEPALIVED);
     }
 

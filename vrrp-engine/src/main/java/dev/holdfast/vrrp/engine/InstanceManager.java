@@ -164,7 +164,10 @@ final class InstanceManager {
         Arena arena = Arena.ofConfined();
         try {
             InstanceManager manager = new InstanceManager(loop, new SafeListener(listener), arena);
-            manager.requireNetAdmin();
+            // The start cache is also trained in a docker build, which lacks that right. No instance starts there.
+            if (!Boolean.getBoolean("holdfast.training")) {
+                manager.requireNetAdmin();
+            }
             manager.readLinksAndAddresses();
             return manager;
         } catch (SystemCallException e) {

@@ -117,6 +117,19 @@ public final class InitDefaults {
         return Math.max(1, master.priority() - PRIORITY_STEP - lastDigit);
     }
 
+    /** Returns an id on which hosts agree without meeting: the last byte of the virtual address. */
+    public static int routerIdOf(IpAddress vip) {
+        return Math.max(1, (int) (vip.low() & 0xff));
+    }
+
+    /**
+     * Returns a priority in which hosts differ without meeting. Any 253 consecutive addresses get different ones, and
+     * neighbours a full step apart, so that their timers do not expire together.
+     */
+    public static int priorityOf(IpAddress own) {
+        return MAX_PRIORITY - Math.floorMod(own.low(), MAX_PRIORITY - 1) * PRIORITY_STEP % (MAX_PRIORITY - 1);
+    }
+
     /** Returns the first virtual router id from 51 on, wrapping around, that none of the adverts uses. */
     public static int findUnusedRouterId(Collection<ObservedAdvert> adverts) {
         Set<Integer> used =
@@ -162,7 +175,8 @@ public final class InitDefaults {
         return priorities;
     }
 
-    private static int parsePriority(String text) {
+    /** Throws an {@link IllegalArgumentException} for the user unless the text is a number of 1..254. */
+    public static int parsePriority(String text) {
         int priority = text.matches("\\d{1,3}") ? Integer.parseInt(text) : 0;
         if (priority < 1 || priority > MAX_PRIORITY) {
             throw new IllegalArgumentException("\"" + text + "\" is not a priority of 1..254");

@@ -1,8 +1,11 @@
 package dev.holdfast.agent.cluster.survey;
 
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
+import dev.holdfast.agent.runtime.DefaultPaths;
+import dev.holdfast.swarm.docker.OwnContainer;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.net.IpAddress;
+import java.nio.file.Files;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +28,7 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
         HOLDFAST,
         /** A running keepalived holds the address. */
         KEEPALIVED,
-        /** The address is one of the host's permanent addresses. */
+        /** The address is one of the host's own, or a program that can't be seen from here has added it. */
         HOST
     }
 
@@ -66,13 +69,25 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
                 throw new InitRefusedException(
                         InitRefusal.ADDRESS_IS_HERE,
                         "keepalived runs on this host and has " + vip
-                                + " now; to take over its configuration: sudo holdfast init, without --vip");
+                                + (Files.exists(DefaultPaths.KEEPALIVED_CONF)
+                                        ? " now; to take over its configuration: sudo holdfast init, without --vip"
+                                        : " now. Stop it first, or take over its configuration. "
+                                                + describeMissingKeepalivedConf()));
             case HOST ->
                 throw new InitRefusedException(
                         InitRefusal.ADDRESS_IS_HERE,
-                        vip + " is this host's own address; a virtual address is one that no host has as its own");
+                        "this host has " + vip
+                                + " already. If that is its own address, choose a free one. If keepalived holds it, stop keepalived first."
+                                + " If a killed keepalived has left it behind: sudo ip address flush to " + vip);
             case NOTHING -> {}
         }
+    }
+
+    /** Tells how {@code init} gets the configuration of a keepalived that runs in a container. */
+    public static String describeMissingKeepalivedConf() {
+        return "There is no " + DefaultPaths.KEEPALIVED_CONF + " here. If it is in a container, copy its folder out:"
+                + " sudo docker cp NAME:/etc/keepalived /etc/. Then run init without --vip"
+                + (OwnContainer.exists() ? ", and with -v /etc/keepalived:/etc/keepalived." : ".");
     }
 
     private void requireUnused(IpAddress vip) throws InitRefusedException {

@@ -44,6 +44,10 @@ public final class ScriptRunner {
     /** Variables that scripts must not inherit, because a daemon started by a hook would apply them to itself. */
     private static final Set<String> AGENT_VARIABLES = Set.of(
             OPEN_FILES_VARIABLE,
+            "HOLDFAST_TOKEN",
+            "HOLDFAST_TOKEN_FILE",
+            "HOLDFAST_ALERTS",
+            "HOLDFAST_ALERTS_FILE",
             "NOTIFY_SOCKET",
             "WATCHDOG_PID",
             "WATCHDOG_USEC",
@@ -226,7 +230,7 @@ public final class ScriptRunner {
     /** Prefixes the command with the util-linux tools that set its session, OOM score, file limit and user. */
     private static List<String> commandLine(Command command, User runAs, Optional<String> setsid) throws IOException {
         if (!Files.exists(command.program())) {
-            throw new IOException(command.program() + " does not exist");
+            throw new IOException(command.publicName() + " does not exist");
         }
         List<String> argv = new ArrayList<>();
         setsid.ifPresent(argv::add);

@@ -1,0 +1,157 @@
+package dev.holdfast.agent.cli.init;
+
+import dev.holdfast.agent.runtime.DefaultPaths;
+import dev.holdfast.config.report.Suggestions;
+import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.swarm.host.StateFolder;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The settings that a container without a configuration file takes from its environment. As in Docker's official
+ * images, {@code NAME_FILE} names a file with the value of {@code NAME}. An empty variable counts as missing.
+ *
+ * @param values the variables that are set; the address and the token always are
+ */
+public record EnvironmentSettings(Map<Variable, String> values) {
+    private static final String PREFIX = "HOLDFAST_";
+    private static final String FILE_SUFFIX = "_FILE";
+
+    /** The variables of the image, the launcher and the log. */
+    private static final Set<String> OTHERS =
+            Set.of("HOLDFAST_CONTAINER", "HOLDFAST_JAVA_OPTS", "HOLDFAST_LOG", "HOLDFAST_OPEN_FILES");
+
+    private static final int MAX_FILE_BYTES = 4096;
+
+    // The shortest random token has 29 pieces of four characters, nearly all different. A repeated word has few.
+    private static final int PIECE_LENGTH = 4;
+    private static final int MIN_DISTINCT_PIECES = 20;
+
+    /** Each stands for the option of {@code init} or {@code join} with the same name. */
+    public enum Variable {
+        VIP,
+        TOKEN,
+        INTERFACE,
+        ALERTS,
+        PRIORITY,
+        VIRTUAL_ROUTER_ID;
+
+        public String option() {
+            return "--" + name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+
+        @Override
+        public String toString() {
+            return PREFIX + name();
+        }
+    }
+
+    /** Returns the names of all variables, also those for files. */
+    public static List<String> names() {
+        return Stream.of(Variable.values())
+                .flatMap(variable -> Stream.of(variable.toString(), variable + FILE_SUFFIX))
+                .toList();
+    }
+
+    /**
+     * Reads the variables.
+     *
+     * @throws IllegalArgumentException with a message for the user, which quotes no value
+     */
+    public static EnvironmentSettings read(Map<String, String> environment) {
+        new TreeSet<>(environment.keySet()).forEach(EnvironmentSettings::rejectIfMistyped);
+        Map<Variable, String> values = new EnumMap<>(Variable.class);
+        for (Variable variable : Variable.values()) {
+            String value = readValue(variable, environment);
+            if (!value.isEmpty()) {
+                values.put(variable, value);
+            }
+        }
+        if (!values.containsKey(Variable.VIP)) {
+            throw new IllegalArgumentException(
+                    Variable.VIP + " is missing, and there is no " + DefaultPaths.CONFIG_FILE
+                            + ". Set it to a free address of your network, or mount a configuration with -v /etc/holdfast:/etc/holdfast");
+        }
+        String token = values.getOrDefault(Variable.TOKEN, "");
+        if (isWeak(token)) {
+            throw new IllegalArgumentException(
+                    Variable.TOKEN + (token.isEmpty() ? " is missing" : " is too easy to guess")
+                            + ". All hosts need the same one, with at least 32 random characters. To make one: openssl rand -hex 32");
+        }
+        return new EnvironmentSettings(values);
+    }
+
+    private static void rejectIfMistyped(String name) {
+        int split = Math.min(name.length(), PREFIX.length());
+        boolean meantForUs =
+                Suggestions.closest(name.substring(0, split), List.of(PREFIX)).isPresent();
+        if (meantForUs && !names().contains(name) && !OTHERS.contains(name)) {
+            // A forgotten "=" makes the value a part of the name.
+            throw new IllegalArgumentException("there is no variable "
+                    + name.replaceFirst("(?s)([^A-Za-z_]|(?<=.{32}).).*", "...")
+                    + "; accepted, also with " + FILE_SUFFIX + ": "
+                    + Stream.of(Variable.values()).map(Variable::toString).collect(Collectors.joining(", ")));
+        }
+    }
+
+    private static String readValue(Variable variable, Map<String, String> environment) {
+        // Compose removes the quotes in an env file, and docker run does not.
+        String value = environment.getOrDefault(variable.toString(), "").strip().replaceFirst("^([\"'])(.*)\\1$", "$2");
+        String file = environment.getOrDefault(variable + FILE_SUFFIX, "");
+        if (file.isEmpty()) {
+            return value;
+        }
+        if (!value.isEmpty()) {
+            throw new IllegalArgumentException("set only one of " + variable + " and " + variable + FILE_SUFFIX);
+        }
+        try (InputStream in = Files.newInputStream(Path.of(file))) {
+            return new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8).strip();
+        } catch (IOException | InvalidPathException e) {
+            throw new IllegalArgumentException(
+                    "the file of " + variable + FILE_SUFFIX + " can't be read; mount it with -v");
+        }
+    }
+
+    private static boolean isWeak(String token) {
+        long pieces = IntStream.rangeClosed(PIECE_LENGTH, token.length())
+                .mapToObj(end -> token.substring(end - PIECE_LENGTH, end))
+                .distinct()
+                .count();
+        return token.length() < ClusterSecret.MIN_LENGTH || pieces < MIN_DISTINCT_PIECES;
+    }
+
+    /** Returns the parsed value, if there is one. A parser's {@link IllegalArgumentException} gains the variable's name. */
+    public <T> Optional<T> get(Variable variable, Function<String, T> parser) {
+        try {
+            return Optional.ofNullable(values.get(variable)).map(parser);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(variable + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Returns a hash that changes with any value. */
+    public String checksum() {
+        return StateFolder.checksum(values.toString());
+    }
+
+    /** Keeps the secrets out of logs and dumps. */
+    @Override
+    public String toString() {
+        return values.keySet().toString();
+    }
+}
