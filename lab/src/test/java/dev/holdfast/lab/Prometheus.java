@@ -47,14 +47,20 @@ final class Prometheus {
      * @param agents whose agents to scrape, as job {@code holdfast}
      */
     static Prometheus start(Host host, String rules, List<Host> agents) {
+        return start(host, rules, agents, "scrape_interval: 1s, evaluation_interval: 1s, scrape_timeout: 1s");
+    }
+
+    /** The same with other keys in the section {@code global}. */
+    static Prometheus start(Host host, String rules, List<Host> agents, String global) {
         Path ruleFile = host.write("rules.yml", rules);
         Path config = host.write("prometheus.yml", """
-                global: { scrape_interval: 1s, evaluation_interval: 1s, scrape_timeout: 1s }
+                global: { %s }
                 rule_files: [ %s ]
                 scrape_configs:
                   - job_name: holdfast
                     static_configs: [ { targets: [ %s ] } ]
                 """.formatted(
+                global,
                 ruleFile,
                 agents.stream().map(agent -> '"' + agent.address() + ":9651\"").collect(Collectors.joining(", "))));
         host.start(

@@ -13,9 +13,11 @@ import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -114,9 +116,14 @@ public final class Journal {
 
     private ActionHistory readHistory() throws IOException {
         ActionHistory loaded = ActionHistory.EMPTY;
+        // A rotation copies entries, so both files may have them.
+        Set<Map.Entry<Long, Result>> counted = new HashSet<>();
         for (ActionHistory.Entry entry : JournalCodec.decodeEntries(readText(), clock.timestamp(), bootId)
                 .toList()) {
             loaded = loaded.with(entry);
+            if (entry.wasAnswered() && counted.add(Map.entry(entry.id(), entry.result()))) {
+                count(entry);
+            }
         }
         return loaded;
     }
@@ -145,7 +152,7 @@ public final class Journal {
     public synchronized ActionHistory.Entry end(ActionHistory.Entry entry, Result result, String message) {
         ActionHistory.Entry ended = entry.end(result, message, clock.timestamp());
         String action = ended.action().label();
-        counts.merge(new Outcome(ended.action(), result), 1L, Long::sum);
+        count(ended);
         switch (result) {
             case SUCCESS -> LOG.warn("Swarm: {}: {}", action, message);
             case FAILURE -> LOG.error("Swarm: {} failed: {}", action, message);
@@ -178,7 +185,7 @@ public final class Journal {
                     return false;
                 }
                 history = history.with(entry);
-                counts.merge(new Outcome(entry.action(), entry.result()), 1L, Long::sum);
+                count(entry);
                 LOG.warn(
                         "Swarm: {}: {}, {}",
                         entry.action().label(),
@@ -261,7 +268,14 @@ public final class Journal {
         }
     }
 
-    /** Returns how many operations have ended since this process started, by action and result. */
+    private void count(ActionHistory.Entry entry) {
+        counts.merge(new Outcome(entry.action(), entry.result()), 1L, Long::sum);
+    }
+
+    /**
+     * Returns how many operations have ended, by action and result. Those of earlier runs count too, because a heal
+     * restarts an agent in a container before Prometheus has seen its force.
+     */
     public Map<Outcome, Long> counts() {
         return Map.copyOf(counts);
     }

@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -82,6 +83,15 @@ class JournalTest {
         journal.end(journal.begin(3, DEMOTION), Result.CANCELLED, "");
         clock.advance(Duration.ofSeconds(5));
         assertThat(readEntries()).containsExactly(failed, crashed);
+    }
+
+    @Test
+    void countsOperationsOfEarlierRuns() throws IOException {
+        Journal journal = openJournal();
+        journal.end(journal.begin(1, DEMOTION), Result.SUCCESS, "");
+        Files.copy(directory.resolve(Journal.FILE), directory.resolve(Journal.FILE + ".1"));
+
+        assertThat(openJournal().counts()).isEqualTo(Map.of(new Journal.Outcome(Action.DEMOTE, Result.SUCCESS), 1L));
     }
 
     @Test

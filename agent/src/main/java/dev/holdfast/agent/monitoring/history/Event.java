@@ -73,6 +73,10 @@ public record Event(
             this.level = level;
         }
 
+        boolean isReturn() {
+            return this == HOST_BACK || this == QUORUM_BACK;
+        }
+
         public Level level() {
             return level;
         }

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
@@ -111,6 +112,10 @@ final class EventLog {
         }
         add(written);
         return written;
+    }
+
+    synchronized List<Finding> problemsToResume(String host) {
+        return timeline.problemsToResume(host, runId, logicalTime());
     }
 
     synchronized AlertHistory alertHistory(String receiver) {

@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.history;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -20,6 +21,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +90,7 @@ public final class HistoryRecorder implements AutoCloseable {
     /** After {@link #start}, only the job changes the state. */
     private volatile State state = State.NEW;
 
+    private volatile Consumer<List<Finding>> resumed = _ -> {};
     private volatile @Nullable Timestamp stopRequestedAt;
 
     /** The healer's latest world, whose journal has the repairs. */
@@ -101,8 +104,13 @@ public final class HistoryRecorder implements AutoCloseable {
         this.job = scheduler.every("history", this::nextDelay, this::run);
     }
 
-    /** Starts the job. Must be called only once. */
-    public void start() {
+    /**
+     * Starts the job. Must be called only once.
+     *
+     * @param onResume receives the problems that were open when the previous run ended, if that was just now
+     */
+    public void start(Consumer<List<Finding>> onResume) {
+        resumed = onResume;
         state = State.LOADING;
         job.wake();
     }
@@ -184,6 +192,7 @@ public final class HistoryRecorder implements AutoCloseable {
         if (state == State.LOADING) {
             state = State.CATCHING_UP;
             log.merge(file.load());
+            resumed.accept(log.problemsToResume(hostName.get()));
         }
         Optional<Timestamp> stopTime = Optional.ofNullable(stopRequestedAt);
         boolean stopping = stopTime.isPresent();

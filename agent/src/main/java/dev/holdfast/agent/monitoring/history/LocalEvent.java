@@ -96,10 +96,12 @@ record LocalEvent(
     static LocalEvent of(Transition transition, boolean inMinority) {
         Finding finding = transition.problem().finding();
         boolean start = transition.isStart();
+        boolean hasOwnKind = start || transition.returned();
         Event.Kind kind;
-        if (finding.code() == FindingCode.HOST_UNREACHABLE) {
+        if (hasOwnKind && finding.code() == FindingCode.HOST_UNREACHABLE) {
             kind = start ? Event.Kind.HOST_LOST : Event.Kind.HOST_BACK;
-        } else if (finding.code() == FindingCode.SWARM_NO_LEADER
+        } else if (hasOwnKind
+                && finding.code() == FindingCode.SWARM_NO_LEADER
                 && finding.subject().equals(Finding.SWARM)) {
             kind = start ? Event.Kind.QUORUM_LOST : Event.Kind.QUORUM_BACK;
         } else if (finding.isError()) {
@@ -115,6 +117,11 @@ record LocalEvent(
                 transition.problem().key(),
                 new Description(finding.subject(), transition.title(), transition.detail()),
                 transition.age());
+    }
+
+    /** Returns as much of a problem's finding as its start has recorded. */
+    Optional<Finding> toFinding() {
+        return description.map(text -> Problem.findingOf(key, text.title()));
     }
 
     boolean isAboutLossOf(String host) {

@@ -31,6 +31,9 @@ final class OperationEvents {
     /** Pins that appear within this time after a force are attributed to its watchdog. */
     private static final Duration WATCHDOG_TIME = Duration.ofMinutes(5);
 
+    /** After a start, Docker's state usually shows within this time what an interrupted operation has done. */
+    private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
+
     /** The event keys that the previous call has handled. After a restart, only the log prevents duplicates. */
     private Set<String> recordedOperationKeys = Set.of();
 
@@ -40,7 +43,9 @@ final class OperationEvents {
         Set<String> recentKeys = new HashSet<>();
         for (ActionHistory.Entry entry : world.history().entries()) {
             boolean ranRecently = entry.wasExecuted() && entry.endedAt().isYoungerThan(MAX_OPERATION_AGE, world.now());
-            if (!ranRecently) {
+            boolean maySettle = entry.result() == Result.UNKNOWN
+                    && world.transientState().startedAt().isYoungerThan(SETTLE_TIME, world.now());
+            if (!ranRecently || maySettle) {
                 continue;
             }
             String key = entry.action().label() + "/" + Long.toHexString(entry.id());

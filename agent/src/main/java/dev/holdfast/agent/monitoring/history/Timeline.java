@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.history;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -46,6 +47,9 @@ final class Timeline {
     /** The limit for problems of services. Other problems get as much again, so that a lost host is still recorded. */
     private static final int MAX_OPEN_PROBLEMS = 40;
 
+    /** An agent that starts this soon after its last entry goes on with its open problems. Later, they may be long over. */
+    private static final long RESUME_MILLIS = 300_000;
+
     private final List<LogEntry> entries;
 
     private final List<Item> items = new ArrayList<>();
@@ -68,8 +72,8 @@ final class Timeline {
     /** An event, and the log entry that reported it. {@code failover} is positive if the address had no holder. */
     record Item(LogEntry source, Event event, Duration failover) {}
 
-    /** An open problem: the entry that first reported it, and the running agents that have reported it. */
-    private record Occurrence(LogEntry start, Set<String> observers) {}
+    /** An open problem: the entry that first reported it, the running agents that have reported it, and its titles so far. */
+    private record Occurrence(LogEntry start, Set<String> observers, Set<String> titles) {}
 
     private Timeline(List<LogEntry> entries) {
         this.entries = entries;
@@ -128,6 +132,20 @@ final class Timeline {
                 .collect(Collectors.toSet());
     }
 
+    /** Returns the problems with which a run of an agent goes on, if it starts at the given logical time. */
+    List<Finding> problemsToResume(String host, String runId, long time) {
+        return openProblems.values().stream()
+                .filter(open -> open.observers().contains(host) && resumes(host, runId, time))
+                .flatMap(open -> open.start().event().toFinding().stream())
+                .toList();
+    }
+
+    private boolean resumes(String host, String runId, long time) {
+        return entries.stream()
+                .filter(entry -> entry.host().equals(host) && !entry.runId().equals(runId))
+                .anyMatch(entry -> entry.logicalTime() <= time && time - entry.logicalTime() < RESUME_MILLIS);
+    }
+
     private void process(LogEntry entry) {
         switch (entry.event().phase()) {
             case START, START_IN_MINORITY -> processStart(entry);
@@ -179,9 +197,11 @@ final class Timeline {
             }
             case AGENT_STOPPED -> runningAgents.remove(entry.host());
             case AGENT_STARTED -> {
-                // A new tracker knows nothing of the earlier problems, and will never report their end.
-                openProblems.values().forEach(open -> open.observers().remove(entry.host()));
-                openProblems.values().removeIf(open -> open.observers().isEmpty());
+                if (!resumes(entry.host(), entry.runId(), entry.eventTime())) {
+                    // A new tracker knows nothing of the earlier problems, and will never report their end.
+                    openProblems.values().forEach(open -> open.observers().remove(entry.host()));
+                    openProblems.values().removeIf(open -> open.observers().isEmpty());
+                }
                 boolean wasStopped = runningAgents.add(entry.host());
                 if (!wasStopped) {
                     complete = text -> text.and("Its last run ended without a stop, as in a power loss or a crash.");
@@ -218,9 +238,11 @@ final class Timeline {
                 && wasCutOff(entry)) {
             return;
         }
-        Occurrence open = openProblems.computeIfAbsent(event.key(), _ -> new Occurrence(entry, new HashSet<>()));
-        open.observers().add(entry.host());
-        if (open.start().equals(entry)) {
+        Occurrence open =
+                openProblems.computeIfAbsent(event.key(), _ -> new Occurrence(entry, new HashSet<>(), new HashSet<>()));
+        // A host reports a second start when the problem has become worse.
+        boolean isWorse = !open.observers().add(entry.host());
+        if ((open.start().equals(entry) || isWorse) && open.titles().add(titleOf(entry))) {
             addItem(entry, UnaryOperator.identity(), Duration.ZERO);
         }
     }
@@ -238,7 +260,13 @@ final class Timeline {
         boolean clocksAgree =
                 duration.isPositive() && Math.abs(logicalMillis - duration.toMillis()) <= CLOCK_TOLERANCE_MILLIS;
         String after = clocksAgree ? " after " + TextFormat.duration(duration) : "";
-        addItem(end, text -> Description.of(text.subject(), text.title() + after), Duration.ZERO);
+        String title =
+                end.event().kind().isReturn() ? titleOf(end) + after : "Over" + after + ": " + titleOf(open.start());
+        addItem(end, text -> Description.of(text.subject(), title), Duration.ZERO);
+    }
+
+    private static String titleOf(LogEntry entry) {
+        return entry.event().description().map(Description::title).orElse("");
     }
 
     /**

@@ -129,13 +129,13 @@ class EventLogTest {
         skewed.write("skewed", oneEvent(LocalEvent.Phase.END, "up"));
         sync(skewed, a);
         // No duration is shown, because the two wall clocks disagree.
-        assertThat(texts(a.timeline())).isEqualTo("down.; up.");
+        assertThat(texts(a.timeline())).isEqualTo("down.; Over: down.");
 
         // NTP sets the clock. The next write records that step, even without any events.
         clockErrors.clear();
         skewed.write("skewed", List.of());
         sync(skewed, a);
-        assertThat(texts(a.timeline())).isEqualTo("down.; up after 20 s.");
+        assertThat(texts(a.timeline())).isEqualTo("down.; Over after 20 s: down.");
         assertThat(a.timeline().events().getFirst().at()).isEqualTo(NOON);
         assertThat(skewed.write("skewed", List.of()))
                 .as("the step is recorded only once")

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.monitoring.problems.Problems;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.World;
@@ -15,11 +16,14 @@ import java.util.function.Supplier;
  */
 public final class SimulatedHistory {
     private final String self;
-    private final EventLog log;
+    private final Supplier<Timestamp> clock;
+    private EventLog log;
+    private int runs;
     private final OperationEvents operations = new OperationEvents();
 
     public SimulatedHistory(String self, Supplier<Timestamp> clock) {
         this.self = self;
+        this.clock = clock;
         this.log = new EventLog(self, clock);
     }
 
@@ -59,9 +63,14 @@ public final class SimulatedHistory {
         log.write(self, operations.collectNew(self, world, log.timeline()));
     }
 
-    public void recordStart(boolean justBooted) {
-
+    /** Begins a new run with the saved entries, and returns the problems with which it goes on. */
+    public List<Finding> recordStart(boolean justBooted) {
+        List<LogEntry> saved = log.timeline().entries();
+        log = new EventLog(self + runs++, clock);
+        log.merge(saved);
+        List<Finding> open = log.problemsToResume(self);
         write(LocalEvent.agentStarted(self, justBooted));
+        return open;
     }
 
     public void recordStop() {

@@ -30,7 +30,7 @@ class TimelineTest {
         start("error", "a", "b", "c");
         end("error", "a", "c", "b");
 
-        assertHistory("a: error starts.", "a: error ends after 30 s.");
+        assertHistory("a: error starts.", "Over after 30 s: a: error starts.");
     }
 
     @Test
@@ -40,7 +40,11 @@ class TimelineTest {
         start("error", "b");
         end("error", "b");
 
-        assertHistory("a: error starts.", "a: error ends after 10 s.", "b: error starts.", "b: error ends after 10 s.");
+        assertHistory(
+                "a: error starts.",
+                "Over after 10 s: a: error starts.",
+                "b: error starts.",
+                "Over after 10 s: b: error starts.");
     }
 
     @Test

@@ -1,0 +1,241 @@
+package dev.holdfast.lab;
+
+import static dev.holdfast.lab.AgentCluster.VIP;
+import static dev.holdfast.lab.ContainerImage.on;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.holdfast.lab.shop.FailoverTool;
+import dev.holdfast.lab.shop.Machines;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/** Three hosts go through a pulled cable, a reboot and a heal. The README's container must tell it as the package does. */
+@EndToEnd
+@Tag("soak")
+@Execution(ExecutionMode.CONCURRENT)
+@Timeout(value = 40, unit = TimeUnit.MINUTES)
+class ContainerStoryTest {
+    private static final Duration LONG = Duration.ofMinutes(8);
+    private static final String ALL_CLEAR = "All is well again";
+    private static final String REPAIRED = "c has repaired the Swarm";
+
+    private final List<AlertReceiver.Message> messages = new CopyOnWriteArrayList<>();
+
+    /** The power switches of the hosts, and their command line. */
+    private record Hosts(
+            Consumer<Dockerd> shutDown,
+            Consumer<List<Dockerd>> powerOff,
+            Consumer<List<Dockerd>> powerOn,
+            BiFunction<Dockerd, String, String> holdfast) {}
+
+    @Test
+    void asPackage(Lab lab) throws IOException {
+        SwarmCluster cluster = startSwarm(lab);
+        Machines machines = new Machines(cluster, FailoverTool.HOLDFAST, "--alerts", AlertReceiver.URL);
+
+        tell(
+                cluster,
+                new Hosts(
+                        machines::shutDown,
+                        machines::powerOff,
+                        machines::powerOn,
+                        (engine, words) -> Machines.holdfast(engine.host(), words)));
+    }
+
+    @Test
+    void asContainer(Lab lab) throws IOException {
+        SwarmCluster cluster = startSwarm(lab);
+        cluster.engines().forEach(ContainerImage::load);
+        for (Dockerd engine : cluster.engines()) {
+            provideSystemctl(engine);
+            engine.host()
+                    .start(
+                            "run",
+                            List.of("sh", "-c", ContainerImage.readmeLine(engine)),
+                            List.of("DOCKER_HOST=" + engine.url()));
+        }
+        Consumer<List<Dockerd>> powerOff = engines -> {
+            engines.forEach(engine -> engine.host().link().cut());
+            engines.forEach(Dockerd::kill);
+        };
+        Consumer<List<Dockerd>> powerOn = engines -> {
+            engines.forEach(engine -> engine.host().link().restore());
+            engines.forEach(engine -> engine.relaunch(lab));
+            engines.forEach(ContainerStoryTest::provideSystemctl);
+        };
+
+        tell(
+                cluster,
+                new Hosts(
+                        engine -> {
+                            engine.stop();
+                            powerOff.accept(List.of(engine));
+                        },
+                        powerOff,
+                        powerOn,
+                        (engine, words) -> on(engine, "docker exec holdfast holdfast " + words + " 2>&1 || true")));
+    }
+
+    /** Lab hosts have no systemd. This stand-in restarts the engine, and is visible only in that engine's mount namespace. */
+    private static void provideSystemctl(Dockerd engine) {
+        Host host = engine.host();
+        host.exec("mkdir", "-p", "bin");
+        host.writeScript(
+                "bin/systemctl",
+                "#!/bin/sh\ncd %s && touch restart && kill $(cat pid) && exec sleep 60\n"
+                        .formatted(engine.data().getParent()));
+        host.exec(
+                "nsenter",
+                "--mount",
+                "--pid",
+                "--target=" + engine.pid(),
+                "mount",
+                "-t",
+                "overlay",
+                "overlay",
+                "-o",
+                "lowerdir=" + host.folder() + "/bin:/usr/bin",
+                "/usr/bin");
+    }
+
+    private SwarmCluster startSwarm(Lab lab) {
+        SwarmCluster cluster = SwarmCluster.empty(lab, List.of("a", "b", "c"), List.of());
+        AlertReceiver.start(cluster.gateway(), lab, message -> {
+            System.out.printf("%s %s %s%n", Instant.now(), lab.id(), message);
+            messages.add(message);
+        });
+        Swarm.createWebService(cluster.managers().getFirst(), "web", Swarm.AT_PORT_80_OF_EACH_HOST);
+        return cluster;
+    }
+
+    private void tell(SwarmCluster cluster, Hosts hosts) throws IOException {
+        List<Dockerd> lost = cluster.engines().subList(0, 2);
+        Dockerd survivor = cluster.engines().getLast();
+        Prometheus prometheus = Prometheus.start(
+                cluster.gateway(),
+                Files.readString(ContainerImage.ROOT.resolve("deploy/prometheus/holdfast.rules.yml")),
+                SwarmCluster.hosts(cluster.engines()),
+                "scrape_interval: 1m");
+        awaitHealthy(cluster);
+
+        lost.getFirst().host().link().cut();
+        awaitMessage("a is down");
+        lost.getFirst().host().link().restore();
+        awaitMessage(ALL_CLEAR);
+
+        hosts.shutDown().accept(lost.getLast());
+        hosts.powerOn().accept(List.of(lost.getLast()));
+        awaitHealthy(cluster);
+
+        // A service that is lost with the hosts makes the heal worth it.
+        Swarm.setAvailability(survivor, "c", "pause");
+        Swarm.createWebService(survivor, "app", List.of());
+        Await.until(
+                "the app",
+                LONG,
+                () -> survivor.docker("service", "ps", "--format={{.CurrentState}}", "app")
+                        .startsWith("Running"));
+        Swarm.setAvailability(survivor, "c", "active");
+        awaitHealthy(cluster);
+        hosts.powerOff().accept(lost);
+        Instant off = Instant.now();
+        awaitMessage(REPAIRED);
+        hosts.powerOn().accept(lost);
+        Instant on = Instant.now();
+        awaitMessage(ALL_CLEAR);
+        awaitHealthy(cluster);
+
+        System.out.println(cluster.lab().id() + " " + hosts.holdfast().apply(survivor, "history"));
+        prometheus.awaitFiring(LONG, "HoldfastForced");
+        assertThat(
+                        prometheus.query(
+                                "count_over_time(ALERTS{severity='critical', alertstate='firing', code!='host-unreachable'}[1h])"))
+                .isEmpty();
+        assertThat(titles()).containsExactly("a is down", ALL_CLEAR, "2 of 3 hosts are down", REPAIRED, ALL_CLEAR);
+        checkHistory(
+                new ObjectMapper()
+                        .readTree(hosts.holdfast().apply(survivor, "history --json"))
+                        .path("events"),
+                off.until(on));
+    }
+
+    private static void checkHistory(JsonNode events, Duration absence) {
+        assertThat(events.valueStream()
+                        .filter(event -> event.path("kind").asText().matches("host-.*|forced|error.*|to-do"))
+                        .map(event -> event.path("title")
+                                .asText()
+                                .replaceFirst(" after .*", "")
+                                .replace("cut off from the network", "down")))
+                .containsExactlyInAnyOrder(
+                        "a is down",
+                        "a is back",
+                        "a is down",
+                        "b is down",
+                        "c forces a new cluster, which restarts its tasks",
+                        "a is back",
+                        "b is back");
+        // A force may come before any poll has seen the lost quorum.
+        List<String> kinds = events.findValuesAsText("kind");
+        assertThat(Collections.frequency(kinds, "quorum-back")).isEqualTo(Collections.frequency(kinds, "quorum-lost"));
+        Matcher told =
+                Pattern.compile("b is back after (\\d+) min(?: (\\d+) s)?").matcher(events.toString());
+        assertThat(told.find()).isTrue();
+        assertThat(Duration.parse("PT%sM%sS".formatted(told.group(1), Objects.requireNonNullElse(told.group(2), "0"))))
+                .isCloseTo(absence, Duration.ofSeconds(45));
+        assertThat(events.toString()).contains("c restarts Docker. The reason:");
+    }
+
+    /** Leaves out the notices of joins, whose number depends on the order of the starts. */
+    private List<String> titles() {
+        return messages.stream()
+                .map(AlertReceiver.Message::title)
+                .filter(title -> !title.contains("joined"))
+                .toList();
+    }
+
+    private void awaitMessage(String title) {
+        Await.untilEqual(
+                "the latest message", LONG, () -> titles().reversed().stream().findFirst(), Optional.of(title));
+    }
+
+    private static void awaitHealthy(SwarmCluster cluster) {
+        cluster.awaitAllManagers(LONG);
+        for (Dockerd engine : cluster.engines()) {
+            Await.until(
+                    "a healthy cluster, as " + engine.host() + " sees it",
+                    LONG,
+                    () -> engine.host().call(() -> {
+                        try {
+                            JsonNode report = new ObjectMapper()
+                                    .readTree(Http.getLocal(9651, "/api/v1/cluster")
+                                            .body());
+                            return report.path("measured").asBoolean()
+                                    && report.path("agents").size() == 3
+                                    && report.path("problems").isEmpty();
+                        } catch (IOException e) {
+                            return false;
+                        }
+                    }));
+        }
+        assertThat(cluster.lab().holders(VIP)).hasSize(1);
+    }
+}
