@@ -49,6 +49,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests how {@link Agent} connects its components, with a real configuration file, control socket and HTTP
@@ -328,6 +330,24 @@ class AgentTest {
         writeConfig(120, "VI_2");
         await().until(() -> !problemCodes().contains("configuration-refused"));
         assertThat(fetchStatus().at("/instances/0/name").asText()).isEqualTo("VI_1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "holdfast.vrrp.scripts.s = \"/usr/bin/redis-cli -a SECRET ping\"",
+                "holdfast.vrrp.checks.c.http = \"localhost/api?auth=SECRET\"",
+                "holdfast.vrrp.instances.VI_2.notify.any = [[\"/usr/bin/curl -u SECRET\"]]",
+                "holdfast.SECRET = 1",
+                "redis-cli -a SECRET ping"
+            })
+    void keepsWrongLineOutOfStatus(String line) throws Exception {
+        writeConfig(120, "VI_2");
+        Files.writeString(configFile, Files.readString(configFile) + "\n" + line + "\n");
+        var _ = runCommand("reload");
+
+        await().until(() -> problemCodes().stream().anyMatch(code -> code.startsWith("configuration")));
+        assertThat(fetchStatus().toString()).doesNotContain("SECRET");
     }
 
     private List<String> problemCodes() throws Exception {

@@ -41,12 +41,12 @@ public final class ConfigWatcher {
             fault = Optional.empty();
             return loaded;
         } catch (ConfigException e) {
-            fault = Optional.of(e.faults().getFirst().message());
+            fault = Optional.of(e.faults().getFirst().location());
             throw e;
         }
     }
 
-    /** Returns the first error message of the most recent load; empty if that load succeeded. */
+    /** Returns where the first error was in the most recent load; empty if that load succeeded. */
     public Optional<String> fault() {
         return fault;
     }
@@ -85,7 +85,9 @@ public final class ConfigWatcher {
             load();
         } catch (ConfigException e) {
             if (wasValid) {
-                LOG.warn("The configuration on disk is wrong, so the next start would fail: {}", fault.orElse(""));
+                LOG.warn(
+                        "The configuration on disk is wrong, so the next start would fail: {}",
+                        e.faults().getFirst().message());
             }
         }
     }

@@ -31,6 +31,11 @@ public record ConfigFault(
         return text + reason.phrase() + "; accepted: " + accepted;
     }
 
+    /** Returns the file, the line and the key. Only these may leave the host, because any value may hold a password. */
+    public String location() {
+        return position.with(key.filter(_ -> reason != FaultReason.UNKNOWN_KEY && reason != FaultReason.SYNTAX));
+    }
+
     @Override
     public String toString() {
         return message();

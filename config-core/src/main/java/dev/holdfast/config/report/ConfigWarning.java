@@ -8,7 +8,7 @@ import java.util.Optional;
  * @param reason the kind of problem
  * @param position the file and line
  * @param key the affected key, or the keyword of a keepalived.conf; empty if there is none to show
- * @param text describes the problem and its consequence; it never contains a secret
+ * @param text describes the problem and its consequence. It may quote a value, so it must not leave the host
  */
 public record ConfigWarning(WarningReason reason, Position position, Optional<String> key, String text) {
 

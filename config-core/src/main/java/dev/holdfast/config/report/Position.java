@@ -1,5 +1,7 @@
 package dev.holdfast.config.report;
 
+import java.util.Optional;
+
 /**
  * The location in a configuration file that an error or a warning refers to. Positions sort by file, then by
  * line.
@@ -18,6 +20,13 @@ public record Position(String file, int line) implements Comparable<Position> {
     public int compareTo(Position other) {
         int byFile = file.compareTo(other.file);
         return byFile != 0 ? byFile : Integer.compare(line, other.line);
+    }
+
+    /** Appends the key, as far as it consists of plain names. The rest may be a value that has ended up in its place. */
+    public String with(Optional<String> key) {
+        return this
+                + key.map(name -> ", " + name.replaceFirst("(?s)\\.?[^\\w.\\[\\]-].*", ""))
+                        .orElse("");
     }
 
     /** Returns {@code FILE:LINE}, or {@code FILE} for the file as a whole. */

@@ -29,4 +29,9 @@ public record Command(List<String> argv) {
     public String toString() {
         return String.join(" ", argv);
     }
+
+    /** Returns the program for the public status. If a whole command line was written in its place, that ends at the first space. */
+    public String publicName() {
+        return program().toString().replaceFirst("(?s)\\s.*", " ...");
+    }
 }

@@ -54,7 +54,7 @@ public final class HookCounters {
         failed.merge(instance, 1L, Long::sum);
         failing.put(
                 new Key(instance, command),
-                new Totals.Failing(instance, "hook " + command.program() + " for " + failure));
+                new Totals.Failing(instance, "hook " + command.publicName() + " for " + failure));
     }
 
     void recordDrop(String instance) {
