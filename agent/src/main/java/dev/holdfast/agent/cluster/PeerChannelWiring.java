@@ -21,9 +21,11 @@ import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the {@link PeerMessenger} from the agent's other components, and is the facade through which they reach
@@ -36,6 +38,7 @@ public final class PeerChannelWiring implements AutoCloseable {
     private final PeerMessenger messenger;
     private final Membership membership;
     private volatile String localName = "";
+    private volatile Map.@Nullable Entry<World, AgentReport> lastReport;
 
     /** The argument of the latest {@link #publish}, kept to detect changes. */
     private volatile AddressReport published = AddressReport.EMPTY;
@@ -117,8 +120,21 @@ public final class PeerChannelWiring implements AutoCloseable {
     }
 
     private AgentReport localReport() {
-        return world().map(world -> AgentReportFactory.create(localName, world))
+        return healer.get()
+                .map(Reconciler::recentWorld)
+                .map(this::reportOf)
                 .orElseGet(() -> AgentReportFactory.withoutSwarm(localName, isMaster.getAsBoolean()));
+    }
+
+    /** One report serves all peers until the world changes. */
+    @SuppressWarnings("ReferenceEquality")
+    private AgentReport reportOf(World world) {
+        Map.Entry<World, AgentReport> last = lastReport;
+        if (last == null || last.getKey() != world || !last.getValue().agent().equals(localName)) {
+            last = Map.entry(world, AgentReportFactory.create(localName, world));
+            lastReport = last;
+        }
+        return last.getValue();
     }
 
     private static List<InetAddress> unicastPeers(List<InstanceSpec> specs) {

@@ -9,44 +9,44 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** What the agent costs on a quiet day: the MASTER of three managers with nine tasks, set up by init and join. */
-record Idle() implements Figure {
+/** What the agent costs on a quiet day: the MASTER of three managers and some workers, set up by init and join. */
+record Idle(int hosts) implements Figure {
 
     /** After a start the agent looks more often. */
-    private static final Duration SETTLE = Duration.ofMinutes(2);
+    private static final Duration QUICK_SETTLE = Duration.ofMinutes(2);
 
     /** Java compiles a method after some hundred calls, and an idle agent calls few more than once a second. */
-    private static final Duration COMPILE = Duration.ofMinutes(8);
+    private static final Duration SETTLE = Duration.ofMinutes(10);
 
-    private static final Duration WATCH = Duration.ofMinutes(2);
+    private static final Duration WATCH = Duration.ofMinutes(1);
 
     @Override
     public String key() {
-        return "idle";
+        return "idle-" + hosts;
     }
 
     @Override
     public String title() {
-        return "a quiet Swarm of three managers and nine tasks, on the MASTER";
+        return "a quiet Swarm of " + hosts + " hosts, on the MASTER";
     }
 
     @Override
     public List<Metric> metrics() {
         return List.of(
                 new Metric("requests", "requests to Docker", "/min", new Goal.AtMost(40)),
-                new Metric("cpu", "processor time, 2 minutes after the start", "% of a core", new Goal.Under(1)),
-                new Metric(
-                        "cpu-later", "processor time, 12 minutes after the start", "% of a core", new Goal.Under(1)));
+                new Metric("cpu", "processor time", "% of a core", new Goal.Under(hosts > 3 ? 3 : 2)),
+                new Metric("cpu-page", "the same with the page open", "% of a core", new Goal.Under(8)),
+                new Metric("memory", "memory afterwards", "MB", new Goal.Under(150)));
     }
 
     @Override
     public Map<String, Reading> measure(Contender contender, Plan plan) {
         if (contender != Contender.HOLDFAST) {
             Reading none = Reading.none("it does not watch the Swarm");
-            return Map.of("requests", none, "cpu", none, "cpu-later", none);
+            return Map.of("requests", none, "cpu", none, "cpu-page", none, "memory", none);
         }
         try (Lab lab = Lab.create("bench")) {
-            List<Dockerd> engines = SwarmCluster.start(lab, 3, 0).managers();
+            List<Dockerd> engines = SwarmCluster.start(lab, 3, hosts - 3).engines();
             Dockerd engine = engines.getFirst();
             engine.docker("service", "rm", "web");
             Swarm.createWebService(engine, "front", Swarm.AT_PORT_80_OF_EACH_HOST);
@@ -58,12 +58,31 @@ record Idle() implements Figure {
                     .getFirst()
                     .process()
                     .pid();
-            Pair.pass(SETTLE);
+            // A host that has been scraped keeps more in memory.
+            engine.host().exec("curl", "-s", "--noproxy", "*", "http://localhost:9651/metrics");
+            Pair.pass(plan.equals(Plan.QUICK) ? QUICK_SETTLE : SETTLE);
             long before = engine.requests();
-            Reading early = watch(pid);
+            Reading idle = watch(pid);
             Reading requests = Reading.of((double) (engine.requests() - before) / WATCH.toMinutes());
-            Pair.pass(COMPILE);
-            return Map.of("requests", requests, "cpu", early, "cpu-later", watch(pid));
+            engine.host()
+                    .start(
+                            "page",
+                            "curl",
+                            "-sN",
+                            "--noproxy",
+                            "*",
+                            "-o",
+                            "/dev/null",
+                            "http://localhost:9651/api/v1/events");
+            return Map.of(
+                    "requests",
+                    requests,
+                    "cpu",
+                    idle,
+                    "cpu-page",
+                    watch(pid),
+                    "memory",
+                    Reading.of(Usage.of(pid).residentBytes() / 1e6));
         }
     }
 

@@ -41,7 +41,8 @@ enum Suite {
                         new Memory());
             case HEAL ->
                 List.of(
-                        new Idle(),
+                        new Idle(3),
+                        new Idle(10),
                         new ManagersLost(3, 1),
                         new ManagersLost(2, 1),
                         new ManagersLost(3, 2),

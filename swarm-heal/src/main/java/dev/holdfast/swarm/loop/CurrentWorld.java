@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.sense.HealEnvironment;
+import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
@@ -30,6 +31,22 @@ final class CurrentWorld {
     void submit(Observation observation) {
         pending.add(observation);
         requestRound.run();
+    }
+
+    /** Queues an observation that can wait for the next round. */
+    void defer(Observation observation) {
+        pending.add(observation);
+    }
+
+    /** Returns the same instance as before if that is recent and no observation is queued, and {@link #get} otherwise. */
+    World recent(Duration maxAge) {
+        synchronized (this) {
+            if (pending.isEmpty()
+                    && world.now().isYoungerThan(maxAge, environment.clock().timestamp())) {
+                return world;
+            }
+        }
+        return get();
     }
 
     /** Applies an observation immediately, without triggering a reconciliation round. */

@@ -38,6 +38,9 @@ final class QueryScheduler {
     /** The poll intervals of an idle cluster are multiples of this period. */
     private static final Duration ALIGNMENT_PERIOD = Duration.ofSeconds(3);
 
+    /** The interval of the port probes. While all is calm, only a changed result of theirs is worth a round. */
+    private static final Duration ROUTINE_INTERVAL = Duration.ofSeconds(1);
+
     private final HealEnvironment environment;
     private final Sensors sensors;
     private final CurrentWorld world;
@@ -62,13 +65,24 @@ final class QueryScheduler {
         // Right after a quorum loss, Docker blocks Swarm requests for 20 s instead of reporting "no leader". If a loss
         // is suspected, such requests therefore wait until Docker has had time to notice it.
         Optional<Timestamp> deferredUntil = SuspectedQuorumLoss.deferRequestsUntil(round.world());
+        boolean calm = round.isCalm();
         lastAttempts.keySet().retainAll(round.pollIntervals().keySet());
         for (var request : round.pollIntervals().entrySet()) {
             Query<?> query = request.getKey().query();
+            Duration interval = request.getValue();
+            boolean routine = calm && query instanceof Query.ProbePublishedPorts && interval.equals(ROUTINE_INTERVAL);
+            if (routine) {
+                // Its result may trigger no round, so the next one is planned now.
+                next = Timestamp.earlier(
+                        next, align(round.world().now().plus(interval), ROUTINE_INTERVAL, round.world()));
+            }
             if (inFlight.contains(request.getKey())) {
                 continue;
             }
-            Timestamp due = dueTime(query, request.getValue(), round.world());
+            Timestamp due = dueTime(query, interval, round.world());
+            if (routine) {
+                due = align(due, ROUTINE_INTERVAL, round.world());
+            }
             if (deferredUntil.isPresent() && query.usesControlPlane()) {
                 due = Timestamp.later(due, deferredUntil.get());
             }
@@ -76,7 +90,7 @@ final class QueryScheduler {
                 next = Timestamp.earlier(next, due);
             } else {
                 inFlight.add(query.key());
-                environment.threads().start(() -> runInBackground(query, round.world()));
+                environment.threads().start(() -> runInBackground(query, round.world(), routine));
             }
         }
         return next;
@@ -105,7 +119,10 @@ final class QueryScheduler {
         if (predatesLastOperation || intervalElapsed) {
             return snapshot.now();
         }
-        Timestamp regular = align(receivedAt.plus(interval), interval, snapshot);
+        Timestamp regular = receivedAt.plus(interval);
+        if (interval.toNanos() % ALIGNMENT_PERIOD.toNanos() == 0) {
+            regular = align(regular, ALIGNMENT_PERIOD, snapshot);
+        }
         if (!snapshot.queryResults().hasEventSince(query, requestedAt)) {
             return regular;
         }
@@ -116,15 +133,12 @@ final class QueryScheduler {
     }
 
     /** Rounds the due time down to a common grid, so that queries run together and trigger fewer rounds. */
-    private static Timestamp align(Timestamp due, Duration interval, World snapshot) {
-        if (interval.toNanos() % ALIGNMENT_PERIOD.toNanos() != 0) {
-            return due;
-        }
-        long offsetNanos = due.since(snapshot.transientState().startedAt()).toNanos() % ALIGNMENT_PERIOD.toNanos();
+    private static Timestamp align(Timestamp due, Duration period, World snapshot) {
+        long offsetNanos = due.since(snapshot.transientState().startedAt()).toNanos() % period.toNanos();
         return due.minus(Duration.ofNanos(offsetNanos));
     }
 
-    private void runInBackground(Query<?> query, World snapshot) {
+    private void runInBackground(Query<?> query, World snapshot, boolean routine) {
         Timestamp startedAt = environment.clock().timestamp();
         Observation.QueryCompleted<?> result = null;
         try {
@@ -139,7 +153,11 @@ final class QueryScheduler {
             inFlight.remove(query.key());
         }
         // Submit last, so that the round that the result triggers no longer finds the query in flight.
-        if (result != null) {
+        if (result != null
+                && routine
+                && snapshot.result(query).filter(result.value()::equals).isPresent()) {
+            world.defer(result);
+        } else if (result != null) {
             submit(result);
         }
     }

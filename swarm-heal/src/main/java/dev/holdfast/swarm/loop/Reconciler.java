@@ -218,6 +218,11 @@ public final class Reconciler {
         return world.get();
     }
 
+    /** Returns a world with all observations, whose clock and peers may be a second old. That costs far less. */
+    public World recentWorld() {
+        return world.recent(Duration.ofSeconds(1));
+    }
+
     /** Queues an observation and triggers a round. Never blocks. */
     public void submit(Observation observation) {
         world.submit(observation);
@@ -238,6 +243,9 @@ public final class Reconciler {
         return switch (request) {
             case PeerRequest.WhatIf whatIf -> {
                 queries.run(new Query.CheckStorage());
+                if (world.get().hasLeader()) {
+                    queries.run(new Query.InspectDaemon());
+                }
                 yield Forecaster.forecast(world.get(), whatIf, gate);
             }
             case PeerRequest.Heal _ -> healRequests.handlePeerRequest(requester);

@@ -4,7 +4,7 @@ import dev.holdfast.agent.api.http.HttpApi.Pages;
 import dev.holdfast.agent.api.http.ServerSentEvents.Feed;
 import dev.holdfast.agent.monitoring.metrics.AgentMetrics;
 import dev.holdfast.agent.monitoring.metrics.AgentTimers;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.views.ClusterMonitor;
 import dev.holdfast.agent.monitoring.views.ClusterStatusCollector;
 import dev.holdfast.agent.monitoring.views.StatusService;
@@ -60,7 +60,7 @@ public final class HttpPages implements Pages {
             meters = new AgentMetrics(
                     timers,
                     statusService::snapshot,
-                    () -> monitor.latest().map(ClusterReport::ownFindings),
+                    () -> monitor.latest().map(Problems::forMetrics),
                     () -> config.get().http().keepalivedMetrics());
         }
         return meters;

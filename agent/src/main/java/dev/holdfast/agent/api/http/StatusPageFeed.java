@@ -46,6 +46,9 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     /** The checksum of the latest version, without its timestamp. */
     private @Nullable String latestChecksum;
 
+    /** The report and the events that were last turned into JSON. */
+    private List<?> latestContent = List.of();
+
     /** Never reset, so that version numbers keep increasing across idle periods. */
     private long lastVersionNumber = BEFORE_FIRST_VERSION;
 
@@ -106,8 +109,17 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
         if (isPolling()) {
             ClusterReport report = reports.get()
                     .orElseGet(() -> ClusterReport.of(List.of(Agent.local(Optional.empty())), Instant.now()));
-            publishIfChanged(ReportCodec.writeForPage(report, history.get()));
+            List<Event> events = history.get();
+            if (takeIfNew(List.of(report, events))) {
+                publishIfChanged(ReportCodec.writeForPage(report, events));
+            }
         }
+    }
+
+    private synchronized boolean takeIfNew(List<?> content) {
+        boolean isNew = latest == null || !content.equals(latestContent);
+        latestContent = content;
+        return isNew;
     }
 
     private synchronized void publishIfChanged(ReportCodec.PageJson page) {

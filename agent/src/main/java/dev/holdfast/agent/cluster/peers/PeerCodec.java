@@ -25,6 +25,7 @@ import com.fasterxml.jackson.databind.type.LogicalType;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.peer.PeerRefusal;
+import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.host.EnumDefaults;
@@ -114,6 +115,13 @@ public final class PeerCodec {
         }
     };
 
+    /** A longer heartbeat is decoded each time, which bounds the memory. */
+    private static final int MAX_REMEMBERED_CHARS = 8 << 10;
+
+    // A heartbeat has the same text as a request and as a reply.
+    private static final RecentResults<AgentReport, String> ENCODED_REPORTS = new RecentResults<>();
+    private static final RecentResults<String, AgentReport> DECODED_REPORTS = new RecentResults<>();
+
     private record Envelope(String type, Object body) {}
 
     /** Sanitizes strings from peers, because they appear in logs and on terminals. */
@@ -174,7 +182,7 @@ public final class PeerCodec {
 
     /** Encodes a request as JSON. */
     public static String encode(PeerRequest request) {
-        return write(request);
+        return request instanceof PeerRequest.Report(AgentReport report) ? writeReport(report) : write(request);
     }
 
     /** Encodes a reply as JSON. {@link PeerReply.NoAnswer} represents a local failure and is rejected. */
@@ -182,17 +190,36 @@ public final class PeerCodec {
         if (reply instanceof PeerReply.NoAnswer) {
             throw new IllegalArgumentException("NoAnswer must not be sent");
         }
-        return write(reply);
+        return reply instanceof PeerReply.Report(AgentReport report) ? writeReport(report) : write(reply);
+    }
+
+    private static String writeReport(AgentReport report) {
+        return ENCODED_REPORTS
+                .find(report)
+                .orElseGet(() -> ENCODED_REPORTS.remember(report, write(new PeerRequest.Report(report))));
     }
 
     /** Decodes and validates a request. */
     public static PeerRequest decodeRequest(String text) throws DecodeException {
-        return read(text, REQUESTS);
+        Optional<AgentReport> known = DECODED_REPORTS.find(text);
+        return known.isPresent() ? new PeerRequest.Report(known.get()) : remember(text, read(text, REQUESTS));
     }
 
     /** Decodes and validates a reply. The result is never a {@link PeerReply.NoAnswer}. */
     public static PeerReply decodeReply(String text) throws DecodeException {
-        return read(text, REPLIES);
+        Optional<AgentReport> known = DECODED_REPORTS.find(text);
+        return known.isPresent() ? new PeerReply.Report(known.get()) : remember(text, read(text, REPLIES));
+    }
+
+    private static <T> T remember(String text, T message) {
+        if (text.length() <= MAX_REMEMBERED_CHARS) {
+            switch (message) {
+                case PeerRequest.Report(AgentReport report) -> DECODED_REPORTS.remember(text, report);
+                case PeerReply.Report(AgentReport report) -> DECODED_REPORTS.remember(text, report);
+                default -> {}
+            }
+        }
+        return message;
     }
 
     /** Returns whether the text is meant as a heartbeat report, whatever its body is. */

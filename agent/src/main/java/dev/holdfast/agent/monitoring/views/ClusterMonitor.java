@@ -9,20 +9,23 @@ import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostFindings;
+import dev.holdfast.agent.monitoring.status.PlannedWork;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.host.HealClock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
  * Feeds the {@link ProblemTracker} with the reports of all hosts, every few seconds and whenever somebody asks. The
- * status, the page and the metrics read its state here; the log, the history and the alerts are given it. Thread-safe.
+ * status and the page read the report here, and the metrics the tracker's state; the log, the history and the alerts are given it. Thread-safe.
  */
 public final class ClusterMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMonitor.class);
@@ -45,6 +48,10 @@ public final class ClusterMonitor {
     /** The {@link System#nanoTime} at which the poll for {@link #latest} began. */
     private volatile long polledNanos;
 
+    // Only the page's job uses these.
+    private Optional<Outline> viewedOutline = Optional.empty();
+    private long changedNanos;
+
     public ClusterMonitor(StatusService statusService, HistoryRecorder history, Alerts alerts) {
         this.statusService = statusService;
         this.history = history;
@@ -60,6 +67,11 @@ public final class ClusterMonitor {
         Supplier<Duration> interval = () -> busy.getAsBoolean() ? BUSY_POLL_INTERVAL : POLL_INTERVAL;
         scheduler.every(
                 "cluster-monitor", interval, () -> statusService.snapshot().ifPresent(this::poll));
+    }
+
+    /** Goes on with the problems of the agent's previous run. */
+    public synchronized void resume(List<Finding> open) {
+        tracker.resume(open, HealClock.system().timestamp());
     }
 
     private void poll(AgentStatus status) {
@@ -81,10 +93,46 @@ public final class ClusterMonitor {
         return statusService.collect().map(report -> track(report, began).report());
     }
 
+    /** Like {@link #refresh}, but reuses a recent report while neither this host nor a heartbeat shows a change. */
+    public Optional<ClusterReport> refreshIfChanged() {
+        Optional<Outline> outline = statusService.snapshot().map(Outline::of);
+        boolean unchanged = outline.isPresent() && outline.equals(viewedOutline);
+        viewedOutline = outline;
+        long now = System.nanoTime();
+        if (!unchanged) {
+            changedNanos = now;
+        }
+        // The other hosts may need a moment to follow a change.
+        boolean calm = now - changedNanos > POLL_INTERVAL.toNanos() && now - polledNanos < POLL_INTERVAL.toNanos();
+        return calm && latest.isPresent() ? latest.map(Problems::report) : refresh();
+    }
+
+    /** What this host knows of the cluster without asking, less the counters. */
+    private record Outline(List<Finding> findings, List<List<?>> routers, List<List<?>> peers, PlannedWork planned) {
+        static Outline of(AgentStatus status) {
+            return new Outline(
+                    HostFindings.of(status),
+                    Stream.concat(
+                                    status.instances().stream().map(AgentStatus.Instance::vrrp),
+                                    status.serviceRouters().stream())
+                            .<List<?>>map(router ->
+                                    List.of(router.state(), router.masterAddress(), router.effectivePriority()))
+                            .toList(),
+                    status.peers().agents().stream()
+                            .<List<?>>map(peer -> List.of(
+                                    peer.name(),
+                                    peer.connected(),
+                                    peer.isReporting(),
+                                    peer.master(),
+                                    peer.swarmState()))
+                            .toList(),
+                    status.plannedWork());
+        }
+    }
+
     /** Returns the result of the last poll without waiting; empty before the first one, or if polls fail. */
-    public Optional<ClusterReport> latest() {
-        return latest.filter(_ -> System.nanoTime() - polledNanos < 2 * BUSY_POLL_INTERVAL.toNanos())
-                .map(Problems::report);
+    public Optional<Problems> latest() {
+        return latest.filter(_ -> System.nanoTime() - polledNanos < 2 * BUSY_POLL_INTERVAL.toNanos());
     }
 
     private synchronized Problems track(ClusterReport report, long began) {

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.runtime.text;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonFactory;
@@ -169,6 +170,7 @@ public final class JsonCodec {
             Optional<String> remedy,
             Optional<String> host,
             boolean remote,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean outage,
             List<Finding> effects,
             List<String> folded) {
         static Problem of(Finding finding) {
@@ -182,6 +184,7 @@ public final class JsonCodec {
                     finding.remedy().stream().reduce((first, next) -> first + "\n" + next),
                     finding.host(),
                     finding.remote(),
+                    finding.outage(),
                     finding.effects(),
                     finding.effects().stream()
                             .filter(effect -> !finding.leavesVisible(effect))
@@ -200,6 +203,7 @@ public final class JsonCodec {
                     remedy.stream().flatMap(String::lines).toList(),
                     host,
                     remote,
+                    outage,
                     effects);
             return severity.equals(FindingCode.Severity.NOTE.label()) ? finding.asNote() : finding;
         }

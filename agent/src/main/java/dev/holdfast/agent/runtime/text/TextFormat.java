@@ -21,7 +21,6 @@ import java.util.stream.Stream;
 
 /** Formats tables, lists, durations, times and findings as plain text for the command line and for alerts. */
 public final class TextFormat {
-    private static final int MAX_SENTENCES = 3;
 
     private TextFormat() {}
 
@@ -61,17 +60,6 @@ public final class TextFormat {
                 .flatMap(List::stream)
                 .collect(Collectors.joining("\n"));
         return finding.title() + " [" + finding.code().label() + source + "]\n" + body.indent(4);
-    }
-
-    /** Returns the first few distinct sentences, followed by the number of those left out. */
-    public static List<String> firstFew(Stream<String> sentences) {
-        List<String> all = sentences.distinct().toList();
-        if (all.size() <= MAX_SENTENCES) {
-            return all;
-        }
-        return Stream.concat(
-                        all.stream().limit(MAX_SENTENCES), Stream.of("And " + (all.size() - MAX_SENTENCES) + " more."))
-                .toList();
     }
 
     /** Formats a table with left-aligned columns. */

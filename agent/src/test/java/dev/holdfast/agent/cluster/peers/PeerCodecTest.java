@@ -67,7 +67,8 @@ class PeerCodecTest {
                         "explanation",
                         /* afterSeconds= */ 30,
                         /* delay= */ Optional.empty(),
-                        /* delegate= */ Optional.empty()),
+                        /* delegate= */ Optional.empty(),
+                        /* restartObstacle= */ Optional.empty()),
                 new PeerReply.Inventory(Optional.of("cluster"), new SwarmInventory(List.of())),
                 new PeerReply.Refused("not-a-manager", "no \"manager\" ✓"));
         return Stream.concat(SampleMessages.replies().stream(), edgeCases);
@@ -254,7 +255,8 @@ class PeerCodecTest {
                 Optional.of(Reason.AUTOLOCK),
                 Optional.of(new ForeignForce(name, 1)),
                 new ForceReport(Optional.of(1), /* recovering= */ false, Optional.of(superseded)),
-                Set.of());
+                Set.of(),
+                /* needsRestart= */ false);
         return new AgentReport(
                 name, /* master= */ false, swarm, containers, healing, largestAddressReport(name, address));
     }
