@@ -325,7 +325,7 @@ soak_release() {
   soak_note $status "a whole release: $(tail -n 1 "$log")" "$log" "./dev soak release"
   [ $status -eq 0 ] || return 0
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
-  soak_maven test -pl lab -am -Dtest=ReleaseTest,ContainerTest,DebianPackageTest,SwitchFromKeepalivedTest,TutorialTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
+  soak_maven test -pl lab -am -Dtest=ReleaseTest,ContainerTest,HandMadeContainerTest,ContainerStoryTest,DebianPackageTest,SwitchFromKeepalivedTest,TutorialTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
     >"$log" 2>&1 || status=$?
   soak_note $status "release: $(count_tests)" "$log" "./dev soak release"
 }

@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import java.net.InetAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,6 +22,13 @@ public final class Ingress {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     /** Two load balancers in a row take turns between three tasks each. */
     private static final int ANSWERS_IN_A_ROW = 18;
+
+    // The times that docs/explanation/address.md promises.
+    private static final Duration MOVE_TIME = Duration.ofSeconds(3);
+    private static final Duration NAMING_TIME = Duration.ofMinutes(1);
+
+    /** The allowance for the emulator, whose one processor of 1 GHz runs three engines, three agents and this program. */
+    private static final Duration ALLOWANCE = Duration.ofSeconds(5);
 
     private final SwarmCluster cluster;
     private final List<AgentProcess> agents = new ArrayList<>();
@@ -63,6 +72,7 @@ public final class Ingress {
         cluster.lab().awaitSoleHolder(managers.getFirst().host(), VIP, LIMIT);
         agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", LIMIT));
         cureOverlap();
+        staleBacklog();
         everydayEvents();
         deadEverywhere();
         heal();
@@ -109,13 +119,44 @@ public final class Ingress {
                         .ok());
     }
 
-    /** Waits until the status shows these causes and no others. */
-    private void awaitProblems(String event, String... codes) {
+    /** Waits until the status shows these causes and no others, and returns how long that took. */
+    private Duration awaitProblems(String event, String... codes) {
         Instant begun = Instant.now();
         Await.untilEqual("the problems after: " + event, LIMIT, agents.getFirst()::problems, List.of(codes));
         System.out.printf(
                 "  %s: the status shows %s after %d s%n",
                 event, List.of(codes), begun.until(Instant.now()).toSeconds());
+        return begun.until(Instant.now());
+    }
+
+    /** One connection over IPv6 waits at Docker's placeholder for good. A slow mesh must not make that look like lost rules. */
+    private void staleBacklog() {
+        expectMoves(0, "a stale backlog, and a slow mesh", holder -> {
+            holder.host().call(() -> {
+                new Socket(InetAddress.ofLiteral("::1"), 80).close();
+                return holder;
+            });
+            // Only the host's own connections hang, so no client has a reason to be moved.
+            holder.host()
+                    .exec(
+                            "nft",
+                            "add table inet slow; add chain inet slow out { type filter hook output priority -300; };"
+                                    + " add rule inet slow out ip daddr "
+                                    + holder.host().address() + " tcp dport 80 drop");
+            Await.holdsFor(
+                    "Docker's rules not to be blamed",
+                    Duration.ofSeconds(15),
+                    () -> holder.host().holds(VIP)
+                            && !agentOf(holder).problems().contains("docker-rules-missing"));
+            holder.host().exec("nft", "delete table inet slow");
+        });
+    }
+
+    private static void requireWithin(Duration promised, String what, Duration taken) {
+        if (taken.compareTo(promised.plus(ALLOWANCE)) > 0) {
+            throw new LabException("%s took %d ms; promised are %d s, and the emulator gets %d s more"
+                    .formatted(what, taken.toMillis(), promised.toSeconds(), ALLOWANCE.toSeconds()));
+        }
     }
 
     /** As in an LXC container. */
@@ -127,7 +168,7 @@ public final class Ingress {
                     .toList();
             engines.forEach(
                     engine -> setForwarding(engine, engine.ingressNamespace().toString(), 0));
-            awaitProblems("no host forwards", "service-unreached");
+            requireWithin(NAMING_TIME, "naming the fault", awaitProblems("no host forwards", "service-unreached"));
             System.out.print(agents.getFirst().tryCommand("status").out());
             engines.reversed()
                     .forEach(engine ->
@@ -139,7 +180,7 @@ public final class Ingress {
     private void flushRules(Dockerd holder) {
         holder.host().exec("nft", "flush", "ruleset");
         awaitAnotherHolder(holder);
-        awaitProblems("the rules are flushed", "docker-rules-missing");
+        requireWithin(NAMING_TIME, "naming the fault", awaitProblems("the rules are flushed", "docker-rules-missing"));
         System.out.print(agents.getFirst().tryCommand("status").out());
         holder.stop();
         holder.restart(cluster.lab());
@@ -218,6 +259,7 @@ public final class Ingress {
         System.out.printf(
                 "  the address has left after %d ms%n",
                 begun.until(Instant.now()).toMillis());
+        requireWithin(MOVE_TIME, "the move", begun.until(Instant.now()));
     }
 
     private void expectMoves(int expected, String name, Consumer<Dockerd> event) {

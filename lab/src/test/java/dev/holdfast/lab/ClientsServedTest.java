@@ -17,6 +17,9 @@ import org.junit.jupiter.api.Test;
 class ClientsServedTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
+    /** docs/explanation/address.md promises "about a minute". */
+    private static final Duration PROMISED = Duration.ofSeconds(75);
+
     @Test
     void leavesHolderThatDropsOverlayPackets(Lab lab) {
         SwarmCluster cluster = SwarmCluster.start(lab, 1, 2);
@@ -56,10 +59,15 @@ class ClientsServedTest {
         Await.until("the database through another proxy", LIMIT, served);
         System.out.println(
                 "Named and served again after " + dropped.until(Instant.now()).toSeconds() + " s");
+        assertThat(dropped.until(Instant.now())).isLessThan(PROMISED);
         System.out.println(agents.getFirst().tryCommand("status").out());
 
+        holder.docker("network", "create", "--driver=overlay", "--opt=encrypted", "secure");
         String doctor = agents.getFirst().tryCommand("doctor").out();
         System.out.println(doctor);
+        assertThat(doctor.lines())
+                .contains(
+                        "not measured: IP protocol 50 (ESP), which your encrypted networks need between the hosts: secure. With ufw: sudo ufw allow proto esp from NETWORK");
         doctor.lines()
                 .filter(line -> line.strip().startsWith("nft insert"))
                 .forEach(line -> holder.host().exec("sh", "-c", line));

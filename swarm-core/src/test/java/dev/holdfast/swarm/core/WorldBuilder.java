@@ -89,7 +89,7 @@ public final class WorldBuilder {
                 start,
                 new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), heal, Set.of()),
                 PersistentState.INITIAL);
-        DaemonInfo daemon = new DaemonInfo(/* runId= */ Optional.of("first"), /* startError= */ Optional.empty());
+        DaemonInfo daemon = new DaemonInfo(/* runId= */ Optional.of("first"), /* restartObstacle= */ Optional.empty());
         stub(new Query.InspectDaemon(), new ApiReply.Ok<>(daemon));
         stub(new Query.CheckStorage(), StorageStatus.HEALTHY);
         stub(new Query.ListLocalAddresses(), Set.of(InetAddress.ofLiteral("10.0.0.1")));
@@ -137,7 +137,8 @@ public final class WorldBuilder {
                         /* blocker= */ Optional.empty(),
                         /* foreignForce= */ Optional.empty(),
                         ForceReport.EMPTY,
-                        Set.of()),
+                        Set.of(),
+                        /* needsRestart= */ false),
                 AddressReport.EMPTY);
     }
 

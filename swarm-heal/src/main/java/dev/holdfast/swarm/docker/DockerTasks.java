@@ -37,7 +37,8 @@ final class DockerTasks {
                         task.slot(),
                         task.desired(),
                         awaitsRestart ? TaskState.WAITING : task.state(),
-                        TaskErrors.summarize(text(task.status().map(TaskStatus::getErr)))
+                        TaskErrors.summarize(
+                                        task.status().map(TaskStatus::getErr).orElse(""))
                                 .map(String::intern),
                         instant(text(task.status().map(TaskStatus::getTimestamp))),
                         task.attachments.valueStream().anyMatch(DockerTasks::hasOverlayAddress)));

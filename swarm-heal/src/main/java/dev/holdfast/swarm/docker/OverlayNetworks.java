@@ -42,7 +42,8 @@ final class OverlayNetworks {
                         network.path("IPAM").findValuesAsText("Subnet").stream()
                                 .flatMap(cidr -> Subnet.parse(cidr).stream())
                                 .toList(),
-                        network.path("Options").has("com.docker.network.driver.mtu")));
+                        network.path("Options").has("com.docker.network.driver.mtu"),
+                        network.path("Options").has("encrypted")));
     }
 
     static ApiReply<List<LoadBalancer>> listLoadBalancers(DockerApi api, Optional<String> nodeAddress) {

@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -27,7 +26,6 @@ final class HostInspector {
     private static final Duration TOOL_TIMEOUT = Duration.ofSeconds(10);
     private static final Path PROC = Path.of("/proc");
     private static final Path NETWORKD = Path.of("/run/systemd/netif/links");
-    private static final String EFFECTIVE_CAPABILITIES = "CapEff:";
 
     /** Receives a note about everything that cannot be inspected. */
     private final Consumer<String> onSkipped;
@@ -60,20 +58,6 @@ final class HostInspector {
         String path =
                 Stream.of(name.split("\\.")).map(part -> part.replace('/', '.')).collect(Collectors.joining("/"));
         return readFile(Path.of("/proc/sys", path)).map(String::strip);
-    }
-
-    /** Returns this process's effective capabilities as a bit set. */
-    OptionalLong readCapabilities() {
-        Optional<String> statusLine = readFile(PROC.resolve("self/status"))
-                .flatMap(status -> status.lines()
-                        .filter(line -> line.startsWith(EFFECTIVE_CAPABILITIES))
-                        .findFirst());
-        if (statusLine.isEmpty()) {
-            onSkipped.accept("capabilities: /proc/self/status does not list them");
-            return OptionalLong.empty();
-        }
-        String hex = statusLine.get().substring(EFFECTIVE_CAPABILITIES.length()).strip();
-        return OptionalLong.of(Long.parseUnsignedLong(hex, 16));
     }
 
     /** Runs a program and returns its output, or empty if the program is missing, fails or times out. */

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -15,6 +16,8 @@ import java.util.Optional;
  * @param present whether the latest report has it. If not, it is ending or can't be measured now
  * @param goneSince since when it has been measured to be gone
  * @param relapse whether it had fired and was resolved shortly before
+ * @param outage whether it follows only the time in which a service serves nobody. That is tracked beside the
+ *     service's general problem, so that it is news even while that one is open
  */
 public record Problem(
         Finding finding,
@@ -23,7 +26,8 @@ public record Problem(
         Timestamp since,
         boolean present,
         Optional<Timestamp> goneSince,
-        boolean relapse) {
+        boolean relapse,
+        boolean outage) {
 
     /** The stages of a problem, as in Prometheus. */
     public enum Stage {
@@ -42,8 +46,24 @@ public record Problem(
         return (code.isServiceFault() ? FindingCode.SERVICES_DEGRADED : code).label() + "/" + subject;
     }
 
+    /** Returns a finding that has the given {@link #key}. */
+    public static Finding findingOf(String key, String title) {
+        String[] codeAndSubject = key.split("/", 2);
+        return new Finding(
+                FindingCode.fromLabel(codeAndSubject[0]), codeAndSubject[codeAndSubject.length - 1], title, List.of());
+    }
+
     public String key() {
         return key(finding.code(), finding.subject());
+    }
+
+    /** Returns the key, made unique among the tracked problems. */
+    public String id() {
+        return id(finding, outage);
+    }
+
+    static String id(Finding finding, boolean outage) {
+        return key(finding.code(), finding.subject()) + (outage ? "/outage" : "");
     }
 
     public boolean isFiring() {
@@ -56,11 +76,15 @@ public record Problem(
     }
 
     Problem inStage(Stage next) {
-        return new Problem(finding, cause, next, since, present, goneSince, relapse);
+        return new Problem(finding, cause, next, since, present, goneSince, relapse, outage);
+    }
+
+    Problem asOutage() {
+        return new Problem(finding, cause, stage, since, present, goneSince, relapse, /* outage= */ true);
     }
 
     Problem absent(Optional<Timestamp> gone) {
-        return new Problem(finding, cause, stage, since, /* present= */ false, gone, relapse);
+        return new Problem(finding, cause, stage, since, /* present= */ false, gone, relapse, outage);
     }
 
     boolean isGoneFor(Duration time, Timestamp now) {

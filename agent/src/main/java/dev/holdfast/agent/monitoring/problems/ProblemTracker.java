@@ -50,6 +50,9 @@ public final class ProblemTracker {
 
     private final Map<String, Problem> problems = new LinkedHashMap<>();
 
+    /** The title with which each firing problem began, by key, so that it ends under the same name. */
+    private final Map<String, String> firstTitles = new HashMap<>();
+
     /** The state of each host and of its Docker in the latest report. */
     private Map<String, HostState> hostStates = Map.of();
 
@@ -59,6 +62,27 @@ public final class ProblemTracker {
     private Optional<Timestamp> steppedAt = Optional.empty();
 
     private record HostState(boolean answers, boolean inMaintenance, Optional<SwarmState> docker) {}
+
+    /** Takes over problems that fired before a restart, so that they neither start again nor end unnoticed. */
+    public void resume(List<Finding> open, Timestamp now) {
+        for (Finding finding : open) {
+            Problem problem = new Problem(
+                    finding,
+                    finding,
+                    Stage.FIRING,
+                    now,
+                    /* present= */ false,
+                    Optional.empty(),
+                    /* relapse= */ false,
+                    /* outage= */ false);
+            problems.put(problem.id(), problem);
+            firstTitles.put(problem.id(), finding.title());
+            if (finding.code().isServiceFault()) {
+                // The history does not say whether it was an outage. If not, this one ends unnoticed.
+                problems.put(Problem.id(finding, /* outage= */ true), problem.asOutage());
+            }
+        }
+    }
 
     /** Advances all problems with the latest report. */
     public Problems update(ClusterReport report, Timestamp now) {
@@ -82,19 +106,24 @@ public final class ProblemTracker {
             Stream.concat(cause.withVisibleEffects(), cause.effects().stream())
                     // An alarm that has become a note ends, unless it only waits for planned work.
                     .filter(finding -> finding.isProblem() || presence.hasPlannedWork())
-                    .map(finding -> observe(finding, cause, presence, now))
-                    .forEach(problem -> reported.putIfAbsent(problem.key(), problem));
+                    .flatMap(finding -> observe(finding, cause, presence, now))
+                    .forEach(problem -> reported.putIfAbsent(problem.id(), problem));
         }
         problems.forEach((key, problem) -> reported.computeIfAbsent(key, _ -> miss(problem, report, now)));
         List<Transition> transitions = reported.values().stream()
-                .filter(problem -> problem.isFiring() != wasFiring(problem.key()))
+                .filter(problem -> problem.isFiring() != wasFiring(problem.id()))
+                // An outage is told only where it makes an open problem worse.
+                .filter(problem -> !problem.outage() || (problem.isFiring() && wasFiring(problem.key())))
                 .map(problem -> describe(problem, presence, now))
                 .toList();
         problems.clear();
         reported.values().stream()
                 .filter(problem -> !isForgotten(problem, now))
                 .limit(MAX_PROBLEMS)
-                .forEach(problem -> problems.put(problem.key(), problem));
+                .forEach(problem -> problems.put(problem.id(), problem));
+        transitions.forEach(
+                transition -> firstTitles.putIfAbsent(transition.problem().key(), transition.title()));
+        firstTitles.keySet().removeIf(key -> !wasFiring(key));
         return transitions;
     }
 
@@ -115,9 +144,20 @@ public final class ProblemTracker {
         return problems.containsKey(key) && problems.get(key).isFiring();
     }
 
-    /** Advances a problem that the report has. */
-    private Problem observe(Finding finding, Finding cause, Presence presence, Timestamp now) {
-        Optional<Problem> before = Optional.ofNullable(problems.get(Problem.key(finding.code(), finding.subject())));
+    /** Advances the problems that a finding of the report stands for. */
+    private Stream<Problem> observe(Finding finding, Finding cause, Presence presence, Timestamp now) {
+        Problem general = observe(finding, cause, /* outage= */ false, presence, now);
+        if (!finding.outage() && finding.code() != FindingCode.WAITS_FOR_HOST) {
+            return Stream.of(general);
+        }
+        Problem outage = observe(finding, cause, /* outage= */ true, presence, now);
+        // The first message tells both.
+        boolean startsNow = general.isFiring() && !wasFiring(general.id());
+        return Stream.of(general, startsNow ? outage.inStage(Stage.FIRING) : outage);
+    }
+
+    private Problem observe(Finding finding, Finding cause, boolean outage, Presence presence, Timestamp now) {
+        Optional<Problem> before = Optional.ofNullable(problems.get(Problem.id(finding, outage)));
         Stage stage = before.map(Problem::stage).orElse(Stage.MUTED);
         boolean relapse =
                 stage == Stage.RESOLVED || before.filter(Problem::relapse).isPresent();
@@ -134,7 +174,8 @@ public final class ProblemTracker {
         if (stage == Stage.FIRING && !finding.isProblem()) {
             return before.orElseThrow().absent(Optional.empty());
         }
-        Problem problem = new Problem(finding, cause, stage, began, /* present= */ true, Optional.empty(), relapse);
+        Problem problem =
+                new Problem(finding, cause, stage, began, /* present= */ true, Optional.empty(), relapse, outage);
         if (problem.isFiring()) {
             return problem;
         }
@@ -218,21 +259,23 @@ public final class ProblemTracker {
                 };
     }
 
-    private static Transition describe(Problem problem, Presence presence, Timestamp now) {
+    private Transition describe(Problem problem, Presence presence, Timestamp now) {
         Finding finding = problem.finding();
         if (problem.isFiring()) {
-            return new Transition(problem, finding.title(), now.since(problem.since()));
+            return new Transition(problem, finding.title(), /* returned= */ false, now.since(problem.since()));
         }
-        // Any other end may also mean that the operator has accepted the fault, or has removed its subject.
-        String title = "The " + (finding.isError() ? "alarm" : "warning") + " \"" + finding.title() + "\" ends";
+        Duration age = now.since(problem.goneSince().orElse(now));
         if (finding.code() == FindingCode.HOST_UNREACHABLE
                 && presence.reports().anyMatch(host -> host.node().equals(finding.subject()))) {
-            title = finding.subject() + " is back";
-        } else if (finding.code() == FindingCode.SWARM_NO_LEADER
+            return new Transition(problem, finding.subject() + " is back", /* returned= */ true, age);
+        }
+        if (finding.code() == FindingCode.SWARM_NO_LEADER
                 && finding.subject().equals(Finding.SWARM)
                 && presence.hasLeader()) {
-            title = "The Swarm has a leader again";
+            return new Transition(problem, "The Swarm has a leader again", /* returned= */ true, age);
         }
-        return new Transition(problem, title, now.since(problem.goneSince().orElse(now)));
+        // Any other end may also mean that the operator has accepted the fault, or has removed its subject.
+        return new Transition(
+                problem, firstTitles.getOrDefault(problem.key(), finding.title()), /* returned= */ false, age);
     }
 }

@@ -4,6 +4,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The state of the {@link ProblemTracker} after one report.
@@ -18,6 +19,16 @@ public record Problems(ClusterReport report, List<Problem> all, List<Transition>
         return all.stream()
                 .filter(problem -> problem.isFiring() && problem.goneSince().isEmpty())
                 .toList();
+    }
+
+    /** Returns the causes that fire, and the notes, without those that another host has reported and counts itself. */
+    public List<Finding> forMetrics() {
+        Stream<Finding> causes = all.stream()
+                .filter(problem -> problem.isFiring() && !problem.isEffect() && !problem.outage())
+                .map(Problem::finding);
+        Stream<Finding> notes =
+                report.findings().filter(finding -> finding.code().severity() == FindingCode.Severity.NOTE);
+        return Stream.concat(causes, notes).filter(finding -> !finding.remote()).toList();
     }
 
     /** Returns whether no problem is about to fire, and neither a repair nor the start of services is under way. */

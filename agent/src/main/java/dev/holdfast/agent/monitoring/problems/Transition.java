@@ -11,9 +11,10 @@ import java.util.Optional;
  * The start or the end of a problem, for the log and the history.
  *
  * @param title the statement of what has happened, without a final period
+ * @param returned whether a host or the leader was seen to be back. Any other end has the title of its start
  * @param age how long ago it happened; the tracker confirms a change only after a delay
  */
-public record Transition(Problem problem, String title, Duration age) {
+public record Transition(Problem problem, String title, boolean returned, Duration age) {
 
     public boolean isStart() {
         return problem.isFiring();

@@ -8,6 +8,7 @@ import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.core.address.ServiceAddress;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.TransitionReason;
@@ -70,9 +71,15 @@ public record AgentStatus(
      *
      * @param file the path of the configuration file; an empty string until the agent has applied a configuration
      * @param warnings the warnings that {@code holdfast check} prints for the file
-     * @param reloadError why the latest reload was rejected, or the first error in the file as it is on disk now
+     * @param reloadError the place of the first error in the file on disk, or the file that the latest reload has rejected
+     * @param container what is wrong with the way the agent's container was started
      */
-    public record Configuration(String file, List<ConfigWarning> warnings, Optional<String> reloadError) {}
+    public record Configuration(
+            String file, List<ConfigWarning> warnings, Optional<String> reloadError, List<Finding> container) {
+        public Configuration(String file, List<ConfigWarning> warnings, Optional<String> reloadError) {
+            this(file, warnings, reloadError, List.of());
+        }
+    }
 
     /**
      * One VRRP instance and its trackers.

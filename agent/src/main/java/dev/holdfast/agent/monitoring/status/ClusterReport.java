@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -27,6 +28,8 @@ import java.util.stream.Stream;
  * @param at when the report was created
  */
 public record ClusterReport(List<Agent> agents, List<Finding> problems, List<AddressHolder> addresses, Instant at) {
+    /** The whole list follows the summary. */
+    private static final int MAX_HEADLINES = 3;
 
     /**
      * The result of polling one agent: either a {@code status} or an {@code error}.
@@ -204,10 +207,40 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
 
     /** Returns the title of a finding, or one title for all hosts that are down if it is about one of them. */
     public String headline(Finding finding) {
-        List<String> down = presence().down().stream().map(Agent::name).toList();
-        return finding.code() == FindingCode.HOST_UNREACHABLE && down.size() > 1 && down.contains(finding.subject())
-                ? down.size() + " of " + agents.size() + " hosts are down"
+        int down = presence().down().size();
+        return isAboutDownHost(finding) && down > 1
+                ? down + " of " + agents.size() + " hosts are down"
                 : finding.title();
+    }
+
+    public boolean isAboutDownHost(Finding finding) {
+        return finding.code() == FindingCode.HOST_UNREACHABLE
+                && presence().down().stream().anyMatch(agent -> agent.name().equals(finding.subject()));
+    }
+
+    /** Returns whether nothing is left of what a heal repairs or causes. */
+    public boolean isRepaired() {
+        return Stream.of(
+                        FindingCode.SWARM_NO_LEADER,
+                        FindingCode.REPAIR_RUNNING,
+                        FindingCode.TWO_LEADERS,
+                        FindingCode.DOCKER_DOWN,
+                        FindingCode.NETWORK_BROKEN,
+                        FindingCode.DOCKER_RULES_MISSING)
+                .noneMatch(this::has);
+    }
+
+    /** Returns a sentence for each address that has a holder. */
+    public Stream<String> describeHolders() {
+        Stream<String> shared = addresses.stream()
+                .filter(group -> group.holder().isPresent())
+                .map(group -> Excerpt.join(", ", group.addresses()) + " is on "
+                        + group.holder().orElseThrow() + ".");
+        Stream<String> ofServices = presence().self().status().stream()
+                .flatMap(local -> local.vrrp().serviceAddresses().stream())
+                .filter(address -> !address.holders().isEmpty())
+                .map(address -> address.address() + " is on " + TextFormat.joinWithAnd(address.holders()) + ".");
+        return Stream.concat(shared, ofServices);
     }
 
     /** Returns whether a host is heard but can't be reached, which points to a firewall. */
@@ -222,10 +255,13 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
             // Its other findings say nothing about the hosts that it can't see.
             return problems.stream().findFirst().map(cause -> cause.text() + " " + String.join(" ", cause.remedy()));
         }
-        List<String> sentences = new ArrayList<>(TextFormat.firstFew(problems.stream()
+        List<String> sentences = new ArrayList<>(problems.stream()
                 .flatMap(Finding::withVisibleEffects)
                 .filter(finding -> finding.isError() || finding.code() == FindingCode.REPAIR_RUNNING)
-                .map(finding -> headline(finding) + ".")));
+                .map(finding -> headline(finding) + ".")
+                .distinct()
+                .limit(MAX_HEADLINES)
+                .toList());
         describeStoppedServices().ifPresent(sentences::add);
         // A host that its clone hides is listed as an effect, and needs no switching on.
         if (!presence().down().isEmpty()
@@ -268,11 +304,6 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
     /** Returns all findings as a flat stream of causes and effects. */
     public Stream<Finding> findings() {
         return problems.stream().flatMap(Finding::flatten);
-    }
-
-    /** Returns the findings of this host and those between the hosts, without what other hosts have reported. */
-    public List<Finding> ownFindings() {
-        return findings().filter(finding -> !finding.remote()).toList();
     }
 
     /** Returns the names of the hosts that do not answer, and are not away on purpose. */

@@ -27,8 +27,10 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -293,23 +295,32 @@ public final class HostFindings {
     private void checkConfiguration(AgentStatus.Configuration configuration) {
         if (configuration.reloadError().isPresent()) {
             String title = "The configuration file on " + status.node() + " is wrong";
-            String detail = "It is not used, and the next start would fail: "
-                    + configuration.reloadError().get();
-            String remedy = "sudoedit " + configuration.file() + " && sudo holdfast reload";
+            String detail = "It is not used, and the next start would fail. See "
+                    + configuration.reloadError().get() + ".";
+            String remedy = "sudo holdfast reload   # says what is wrong; correct it, and run that again";
             add(FindingCode.CONFIGURATION_REFUSED, configuration.file(), title, detail, remedy);
         }
-        problems.addAll(ofWarnings(configuration.warnings(), configuration.file(), status.node()));
+        problems.addAll(configuration.container());
+        problems.addAll(ofWarnings(
+                configuration.warnings(), configuration.file(), status.node(), HostFindings::describeInPublic));
     }
 
-    /** Returns a finding for each configuration warning that counts as a problem. */
-    public static List<Finding> ofWarnings(List<ConfigWarning> warnings, String file, String host) {
+    private static String describeInPublic(ConfigWarning warning) {
+        return "See " + warning.position().with(warning.key()) + " ("
+                + warning.reason().name().toLowerCase(Locale.ROOT).replace('_', ' ')
+                + "). There, sudo holdfast doctor says more.";
+    }
+
+    /** Returns a finding for each configuration warning that counts as a problem, with the given detail. */
+    public static List<Finding> ofWarnings(
+            List<ConfigWarning> warnings, String file, String host, Function<ConfigWarning, String> detail) {
         return warnings.stream()
                 .filter(warning -> PROBLEM_WARNINGS.contains(warning.reason()))
                 .map(warning -> new Finding(
                         codeFor(warning.reason()),
                         warning.position().toString(),
                         "The configuration on " + host + " needs a change",
-                        warning.message(),
+                        detail.apply(warning),
                         "sudoedit " + file + " && sudo holdfast reload"))
                 .toList();
     }

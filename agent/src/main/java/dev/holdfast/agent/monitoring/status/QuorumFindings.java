@@ -101,11 +101,9 @@ final class QuorumFindings {
             return " " + healer.name() + " is repairing it.";
         }
         return plan.waitingUntil()
-                .filter(_ -> plan.plan().type() == PlanKind.Type.WAIT)
+                .filter(_ -> plan.plan().type() == PlanKind.Type.WAIT && !swarm.isUndecided())
                 .map(until -> TextFormat.roughDuration(now.until(until).toSeconds() - healer.clockSkewSeconds() + 1))
-                .map(time -> swarm.isUndecided()
-                        ? " Holdfast decides in " + time + " whether to repair it."
-                        : " Holdfast waits up to " + time + " more" + describeWait(plan))
+                .map(time -> " Holdfast waits up to " + time + " more" + describeWait(plan))
                 .orElse("");
     }
 

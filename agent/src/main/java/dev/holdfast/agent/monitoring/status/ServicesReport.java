@@ -30,7 +30,7 @@ public record ServicesReport(
     static ServicesReport of(Outage outage) {
         return new ServicesReport(
                 outage.known(),
-                outage.describe(),
+                outage.describeServices(),
                 Excerpt.of(outage.stoppedServices()),
                 Excerpt.of(outage.degradedServices()),
                 List.of());

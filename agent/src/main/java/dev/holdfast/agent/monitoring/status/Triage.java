@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.RootCauses;
 import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -119,7 +120,10 @@ final class Triage {
         boolean hostReboots = !nodesOf(member -> planned.absent().contains(member.name()) && !member.maintenance())
                 .isEmpty();
         boolean serves = finding.code() == FindingCode.SERVICES_DEGRADED
-                && service.filter(taskMap::isRunning).isPresent();
+                && service.filter(taskMap::isRunning).isPresent()
+                && world.flatMap(ServiceHealth::of)
+                        .filter(health -> health.keepsFailing(finding.subject()))
+                        .isEmpty();
         boolean inessential =
                 service.filter(found -> !found.spec().isEssential()).isPresent();
         return hostReboots || inessential || (serves && nodesComeOrGo()) ? finding.asNote() : finding;

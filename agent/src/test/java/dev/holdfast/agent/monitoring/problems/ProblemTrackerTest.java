@@ -66,7 +66,7 @@ class ProblemTrackerTest {
         assertThat(log)
                 .containsExactly(
                         "Problem: web fails. [services-degraded]",
-                        "Problem over, 30 s ago: The alarm \"web fails\" ends. [services-degraded]");
+                        "Problem over, 30 s ago: web fails. [services-degraded]");
     }
 
     @ParameterizedTest
@@ -91,10 +91,30 @@ class ProblemTrackerTest {
 
     @Test
     void keepsAProblemThatAWorseOneHides() {
-        run(60, CRASH);
-        run(600, CRASH, finding(FindingCode.WAITS_FOR_HOST, "web"));
+        run(60, CRASH.withOutage(true));
+        run(600, CRASH.withOutage(true), finding(FindingCode.WAITS_FOR_HOST, "web"));
 
         assertThat(log).containsExactly("Problem: web fails. [services-degraded]");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SERVICE_UNREACHED, web", "SERVICES_DEGRADED, web", "NETWORK_BROKEN, b", "OVERLAY_PACKETS_LOST, b"})
+    void tellsAnOutageDespiteAnOpenProblem(FindingCode code, String subject) {
+        Finding outage = new Finding(FindingCode.SERVICE_UNREACHED, "web", "web is out", List.of()).withOutage(true);
+        run(60, finding(code, subject));
+        log.clear();
+
+        run(60, finding(code, subject), outage);
+
+        assertThat(log).containsExactly("Problem: web is out. [service-unreached]");
+    }
+
+    @Test
+    void givesMetricsOnlyCausesThatFire() {
+        Finding cause = finding(FindingCode.NODE_DOWN, "b");
+
+        assertThat(run(5, cause, CRASH).forMetrics()).isEmpty();
+        assertThat(run(60, cause, CRASH).forMetrics()).extracting(Finding::code).containsExactly(cause.code());
     }
 
     @Test

@@ -99,6 +99,7 @@ final class SampleReports {
                 List.of("first step", "second step"),
                 Optional.of("cube02"),
                 /* remote= */ true,
+                /* outage= */ false,
                 List.of(effect));
     }
 

@@ -20,6 +20,8 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
         NODE,
         /** Whether the desired number of tasks run. */
         TASKS,
+        /** The tasks of a service fail again and again. */
+        CRASH_LOOP,
         /** A service publishes a port, but its tasks have completed or fit on no node. */
         PORT_WITHOUT_TASK,
         /** Whether this node's overlay network responds. Without it, no name resolves and no task starts. */
@@ -28,6 +30,8 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
         OVERLAY,
         /** Whether a published port answers on a node that should serve it. */
         PORT,
+        /** A port refuses connections on all nodes, while its service answers on another. That is no fault. */
+        UNUSED_PORT,
         /** Whether the packets to a published port get any reply. If not, the fault is on their way to the task. */
         FORWARDING,
         /** Whether a node has Docker's firewall rule for a published port. */
@@ -82,7 +86,7 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
 
     /** Returns whether the check concerns the number of running tasks of a service. */
     public boolean concernsTaskCount() {
-        return kind == Kind.TASKS || kind == Kind.PORT_WITHOUT_TASK;
+        return kind == Kind.TASKS || kind == Kind.CRASH_LOOP || kind == Kind.PORT_WITHOUT_TASK;
     }
 
     /** Returns whether the check concerns the network path to the tasks, which Swarm does not repair by itself. */

@@ -7,5 +7,7 @@ import java.util.List;
  *
  * @param ingress whether it carries the ingress mesh
  * @param hasOwnMtu whether the operator has set its MTU, so that its packets may be smaller than the interface allows
+ * @param encrypted whether its packets travel as IPsec ESP, IP protocol 50
  */
-public record OverlayNetwork(String name, boolean ingress, List<Subnet> subnets, boolean hasOwnMtu) {}
+public record OverlayNetwork(
+        String name, boolean ingress, List<Subnet> subnets, boolean hasOwnMtu, boolean encrypted) {}

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -32,6 +33,13 @@ public record SwarmTask(
 
     /** Docker's error message for a task whose container is gone. */
     public static final String NO_CONTAINER = "No such container";
+
+    /** Docker's error message for a host-mode port that it has given to another container. */
+    public static final String PORT_ALLOCATED = "port is already allocated";
+
+    /** Matches what the versions of iptables say when Docker adds a rule to a chain that a firewall has deleted. */
+    public static final Pattern NO_CHAIN =
+            Pattern.compile("No chain/target/match|Chain 'DOCKER[A-Z-]{0,20}' does not exist");
 
     /**
      * Indexes the tasks, and returns a function that looks up the tasks of a service. There can be thousands of
@@ -93,5 +101,9 @@ public record SwarmTask(
     public boolean hasLostContainer() {
         return state == TaskState.FAILED
                 && error.filter(text -> text.contains(NO_CONTAINER)).isPresent();
+    }
+
+    public boolean lacksFirewallChain() {
+        return error.filter(NO_CHAIN.asPredicate()).isPresent();
     }
 }

@@ -202,7 +202,8 @@ public record Outage(
                 + "; a force would stop " + describeLocalContainers() + " here, and restart Docker";
     }
 
-    private String describeServices() {
+    /** Says only which services have stopped. */
+    public String describeServices() {
         if (!known) {
             return "not known what ran where";
         }
@@ -210,8 +211,7 @@ public record Outage(
             return runningServices
                     + (runningServices == 1 ? " service ran before, and it runs" : " services ran before, and all run");
         }
-        return "without a running task: " + Excerpt.join(", ", stoppedServices) + "; other services that run: "
-                + runningServices;
+        return "without a running task: " + Excerpt.join(", ", stoppedServices);
     }
 
     private String describeLocalContainers() {

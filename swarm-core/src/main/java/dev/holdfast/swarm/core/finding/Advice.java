@@ -27,12 +27,13 @@ public final class Advice {
                 "Give the sender the same settings and token, or another virtual router id if it is not your host.";
             case ADVERTS_REWRITTEN -> "Exempt IP protocol 112 from NAT on each host.";
             case ADVERTS_UNSIGNED ->
-                "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have run holdfast join.";
+                "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have the token.";
             case NO_MASTER -> "Repair the failing check or interface on at least one host.";
             case NOBODY_TAKES_OVER -> "Bring a second host into service for this address.";
             case INSTANCE_FAULT -> "Repair that check or interface. The host then takes part again by itself.";
             case CLOCK_SKEW -> "sudo timedatectl set-ntp true   # on all hosts.";
             case CONFIGURATION, CONFIGURATION_REFUSED -> "Correct the configuration file, and reload it.";
+            case CONTAINER_UNFIT, CONTAINER_LIMITED -> "Start that container anew, with the flags of the README.";
             case HOOK_FAILED ->
                 "journalctl -u holdfast | grep hook   # on that host; then correct or remove the script.";
             case SCRIPT_FORCES_SWARM, SCRIPT_ADDRESSES_KEEPALIVED -> "Correct or remove that script.";
@@ -67,6 +68,7 @@ public final class Advice {
             case SERVICES_DEGRADED -> "Find out what keeps its tasks from running.";
             case SERVICE_UNREACHED, PORTS_UNREACHABLE ->
                 "Check that the service listens on its port, and that no firewall blocks it.";
+            case PORT_UNUSED -> "If that is intended, remove the port with docker service update --publish-rm.";
             case DATA_PINNED -> "Nothing: this ends by itself.";
             case RETURN_UNGUARDED ->
                 "Pause that node before it returns, and make it active once its old tasks have ended.";
@@ -95,6 +97,14 @@ public final class Advice {
                 "This is a bug in Holdfast. Please report it, with the output of journalctl -u holdfast.";
             default -> "Correct this on the host that reports it.";
         };
+    }
+
+    /** Returns the steps for a message. A procedure gets general advice, because its commands may be stale and harmful when they are read. */
+    public static List<String> forMessage(Finding finding, String sender) {
+        boolean isProcedure = finding.remedy().size() > 1
+                && finding.code() != FindingCode.HOST_UNREACHABLE
+                && finding.code() != FindingCode.SWARM_NO_LEADER;
+        return isProcedure ? List.of(remedy(finding.code(), finding.host().orElse(sender))) : finding.remedy();
     }
 
     /** Returns what to do on a host that waits or refuses to force, or empty if that ends by itself or has a finding. */

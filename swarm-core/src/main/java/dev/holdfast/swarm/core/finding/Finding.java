@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param remedy the steps to take, one per line; empty if the problem resolves itself
  * @param host the host that reported the problem; empty if the problem only shows when hosts are compared
  * @param remote whether the texts were received from another host
+ * @param outage whether the subject is a service that serves nobody, which is worse than its other faults
  * @param effects the findings that this problem causes; see {@link RootCauses}
  */
 public record Finding(
@@ -28,16 +29,37 @@ public record Finding(
         List<String> remedy,
         Optional<String> host,
         boolean remote,
+        boolean outage,
         List<Finding> effects) {
     /** The subject of a finding about the whole Swarm. */
     public static final String SWARM = "swarm";
 
     public Finding(FindingCode code, String subject, String title, List<String> remedy) {
-        this(code, code.severity(), subject, title, Optional.empty(), remedy, Optional.empty(), false, List.of());
+        this(
+                code,
+                code.severity(),
+                subject,
+                title,
+                Optional.empty(),
+                remedy,
+                Optional.empty(),
+                false,
+                false,
+                List.of());
     }
 
     public Finding(FindingCode code, String subject, String title, String detail, List<String> remedy) {
-        this(code, code.severity(), subject, title, Optional.of(detail), remedy, Optional.empty(), false, List.of());
+        this(
+                code,
+                code.severity(),
+                subject,
+                title,
+                Optional.of(detail),
+                remedy,
+                Optional.empty(),
+                false,
+                false,
+                List.of());
     }
 
     public Finding(FindingCode code, String subject, String title, String remedy) {
@@ -90,7 +112,8 @@ public record Finding(
 
     /** Returns a copy that is attributed to the local host, which has the given name. */
     public Finding asLocal(String hostName) {
-        return new Finding(code, severity, subject, title, detail, remedy, Optional.of(hostName), false, effects);
+        return new Finding(
+                code, severity, subject, title, detail, remedy, Optional.of(hostName), false, outage, effects);
     }
 
     /**
@@ -99,23 +122,29 @@ public record Finding(
      */
     public Finding asRemote(String hostName) {
         List<String> safeRemedy = remedy.isEmpty() ? List.of() : List.of(Advice.remedy(code, hostName));
-        return new Finding(code, severity, subject, title, detail, safeRemedy, Optional.of(hostName), true, List.of());
+        return new Finding(
+                code, severity, subject, title, detail, safeRemedy, Optional.of(hostName), true, outage, List.of());
     }
 
     /** Returns a copy that is shown, but raises no alarm. */
     public Finding asNote() {
-        return new Finding(code, Severity.NOTE, subject, title, detail, remedy, host, remote, effects);
+        return new Finding(code, Severity.NOTE, subject, title, detail, remedy, host, remote, outage, effects);
+    }
+
+    public Finding withOutage(boolean servesNobody) {
+        return new Finding(code, severity, subject, title, detail, remedy, host, remote, servesNobody, effects);
     }
 
     public Finding reworded(String newSubject, String newTitle, Optional<String> newDetail) {
-        return new Finding(code, severity, newSubject, newTitle, newDetail, remedy, host, remote, effects);
+        return new Finding(code, severity, newSubject, newTitle, newDetail, remedy, host, remote, outage, effects);
     }
 
     public Finding withRemedy(List<String> newRemedy) {
-        return new Finding(code, severity, subject, title, detail, newRemedy, host, remote, effects);
+        return new Finding(code, severity, subject, title, detail, newRemedy, host, remote, outage, effects);
     }
 
     Finding withEffects(List<Finding> newEffects) {
-        return new Finding(code, severity, subject, title, detail, remedy, host, remote, List.copyOf(newEffects));
+        return new Finding(
+                code, severity, subject, title, detail, remedy, host, remote, outage, List.copyOf(newEffects));
     }
 }

@@ -58,6 +58,10 @@ public enum FindingCode implements LabelledEnum {
     CONFIGURATION_REFUSED(Severity.ERROR, Scope.HOST),
     /** Something in the configuration does not fit this host. */
     CONFIGURATION(Severity.WARNING, Scope.HOST),
+    /** The agent can't run in a container that was started like this. */
+    CONTAINER_UNFIT(Severity.ERROR, Scope.HOST),
+    /** The agent's container lacks a flag or a mount that healing needs. */
+    CONTAINER_LIMITED(Severity.WARNING, Scope.HOST),
     /** A script forces a new Swarm cluster, which can destroy a healthy one. */
     SCRIPT_FORCES_SWARM(Severity.ERROR, Scope.HOST),
     /** A hook would force a new Swarm cluster, so the agent does not run the hook. */
@@ -103,6 +107,8 @@ public enum FindingCode implements LabelledEnum {
     SUBNET_OVERLAP(Severity.ERROR),
     /** A service runs, but clients don't reach it by its port or its name. */
     SERVICE_UNREACHED(Severity.ERROR),
+    /** A published port refuses connections on all hosts, while its service answers on another. */
+    PORT_UNUSED(Severity.NOTE),
     /** A service lacks tasks. */
     SERVICES_DEGRADED(Severity.ERROR),
     /** Tasks are starting, or the result of a check is still missing. No all-clear is sent meanwhile. */

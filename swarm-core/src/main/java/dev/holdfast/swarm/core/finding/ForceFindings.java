@@ -31,7 +31,7 @@ public final class ForceFindings {
     public static List<Finding> of(World world, String host) {
         List<Finding> findings = new ArrayList<>();
         Diagnosis.find(world)
-                .map(diagnosis -> brokenNodeFinding(diagnosis, host))
+                .map(diagnosis -> brokenNodeFinding(diagnosis, host, world))
                 .ifPresent(findings::add);
         findings.addAll(checkBlockers(world, host));
         checkDiskSpace(world, host).ifPresent(findings::add);
@@ -39,10 +39,12 @@ public final class ForceFindings {
         return findings;
     }
 
-    private static Finding brokenNodeFinding(Diagnosis diagnosis, String host) {
+    private static Finding brokenNodeFinding(Diagnosis diagnosis, String host, World world) {
+        // A manager that still leads at a new address is the only one, so all other nodes have lost the Swarm.
+        boolean concernsAllNodes = diagnosis.reason() == Reason.ADDRESS_CHANGED && world.hasLeader();
         return new Finding(
                 FindingCode.SWARM_NODE_UNHEALTHY,
-                host,
+                concernsAllNodes ? Finding.SWARM : host,
                 "The Swarm node on " + host + " needs a repair",
                 "The reason: " + diagnosis.text() + " [" + diagnosis.reason().label() + "].",
                 diagnosis.steps());

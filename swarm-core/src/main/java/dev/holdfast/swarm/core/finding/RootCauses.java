@@ -71,7 +71,7 @@ public final class RootCauses {
 
     /**
      * States that a finding with one of the {@code causes} codes can explain the {@code effects} codes. For example,
-     * the first of the {@link #LINKS} reads: a failure of a host explains NODE_DOWN and NETWORK_BROKEN of the same
+     * the second of the {@link #LINKS} reads: a failure of a host explains NODE_DOWN and NETWORK_BROKEN of the same
      * host.
      */
     private record Link(Set<FindingCode> causes, Match match, Set<FindingCode> effects) {
@@ -107,6 +107,14 @@ public final class RootCauses {
 
     /** The known links in order of precedence. The first match determines the cause of a finding. */
     private static final List<Link> LINKS = List.of(
+            // The other nodes have lost the only manager, which takes each of them for broken.
+            new Link(
+                    Set.of(SWARM_NODE_UNHEALTHY),
+                    Match.WHOLE_SWARM,
+                    NODE_DOWN,
+                    NETWORK_BROKEN,
+                    OVERLAY_PACKETS_LOST,
+                    SERVICE_UNREACHED),
             // Failures of one host.
             new Link(HOST_FAILURES, Match.SAME_SUBJECT, NODE_DOWN, NETWORK_BROKEN),
             new Link(Set.of(SWARM_NODE_UNHEALTHY), Match.SAME_SUBJECT, DOCKER_DOWN, SWARM_NO_LEADER),
@@ -142,6 +150,7 @@ public final class RootCauses {
                     SERVICE_UNREACHED,
                     PORTS_UNREACHABLE),
             new Link(Set.of(NETWORK_BROKEN), Match.ALWAYS, SERVICE_UNREACHED, REPAIR_REFUSED),
+            new Link(Set.of(DOCKER_RULES_MISSING), Match.ALWAYS, SERVICES_DEGRADED),
             new Link(Set.of(SERVICES_DEGRADED), Match.SAME_SUBJECT, SERVICE_UNREACHED),
             new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, REPAIR_REFUSED),
             // Addresses.
@@ -164,7 +173,8 @@ public final class RootCauses {
     private RootCauses() {}
 
     /**
-     * Returns the root causes, errors first and those of single services last, each with its effects attached. If several hosts report the same
+     * Returns the root causes, each with its effects attached: errors first, among them a diagnosed node first and single
+     * services last. If several hosts report the same
      * finding, only the first host's report is kept.
      */
     public static List<Finding> group(List<Finding> reported) {
@@ -177,6 +187,7 @@ public final class RootCauses {
                 .filter(finding -> !causeByEffect.containsKey(finding))
                 .map(finding -> attachEffects(finding, effectsByRoot.getOrDefault(finding, List.of())))
                 .sorted(Comparator.comparing(Finding::severity)
+                        .thenComparing(cause -> cause.code() != SWARM_NODE_UNHEALTHY)
                         .thenComparing(cause -> cause.code().isServiceFault()))
                 .toList();
     }
@@ -235,8 +246,9 @@ public final class RootCauses {
             case HOST_UNREACHABLE, WAITS_FOR_HOST -> true;
             case SERVICES_DEGRADED -> !has(cause, WAITS_FOR_HOST, effect);
             case SERVICE_UNREACHED ->
-                (HOST_FAILURES.contains(cause.code()) || cause.code() == NODE_DOWN)
-                        && !has(cause, SERVICES_DEGRADED, effect);
+                effect.outage()
+                        || ((HOST_FAILURES.contains(cause.code()) || cause.code() == NODE_DOWN)
+                                && !has(cause, SERVICES_DEGRADED, effect));
             default -> OBSTACLES.contains(effect.code()) || effect.code() == cause.code();
         };
     }

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.recovery.NodeReturn;
+import dev.holdfast.swarm.core.services.PortCheck;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Turns the failed checks of {@link ServiceHealth} into {@link Finding}s, merging the failures of the same kind
@@ -42,7 +44,7 @@ public final class ServiceFindings {
     }
 
     private static List<Finding> mergeFaults(ServiceHealth health, SwarmSnapshot snapshot, World world, String host) {
-        Map<Key, List<CheckResult>> faultsByKey = health.faults().stream()
+        Map<Key, List<CheckResult>> faultsByKey = Stream.concat(health.faults().stream(), health.unusedPorts().stream())
                 .collect(Collectors.groupingBy(
                         fault -> keyOf(fault, snapshot, host), LinkedHashMap::new, Collectors.toList()));
         List<Finding> findings = new ArrayList<>();
@@ -75,9 +77,25 @@ public final class ServiceFindings {
                         code,
                         name,
                         "Overlay packets to or from " + name + " are lost",
-                        detail,
+                        detail
+                                + world.addressTracking()
+                                        .overlayPort()
+                                        .map(port -> " They use UDP port " + port + ".")
+                                        .orElse(""),
                         "sudo holdfast doctor   # on " + name + ": it prints the command that lets the packets pass");
-            case SERVICE_UNREACHED -> unreached(name, faults, detail, world);
+            case PORT_UNUSED ->
+                new Finding(
+                        code,
+                        name,
+                        name + " publishes a port on which it does not listen",
+                        detail,
+                        "docker service update --publish-rm TARGET_PORT " + name
+                                + "   # if that is intended; with its mode, as you published it");
+            case SERVICE_UNREACHED ->
+                unreached(name, faults, detail, world)
+                        .withOutage(
+                                faults.stream().anyMatch(fault -> fault.nodeId().isPresent())
+                                        && !PortCheck.answersAnywhere(name, world));
             default ->
                 name.equals(Finding.SWARM)
                         ? new Finding(
@@ -87,14 +105,12 @@ public final class ServiceFindings {
                                 "Holdfast can't check them.",
                                 "docker service ls")
                         : new Finding(
-                                code,
-                                name,
-                                name + (hasRunningTask(name, world) ? " has lost tasks" : " does not run"),
-                                detail,
-                                (isStranded(name, world)
-                                                ? "docker service update --force "
-                                                : "docker service ps --no-trunc ")
-                                        + name);
+                                        code,
+                                        name,
+                                        name + (hasRunningTask(name, world) ? " has lost tasks" : " does not run"),
+                                        detail,
+                                        remedyForMissingTasks(name, faults, world))
+                                .withOutage(!hasRunningTask(name, world));
         };
     }
 
@@ -122,7 +138,19 @@ public final class ServiceFindings {
         return new Finding(FindingCode.SERVICE_UNREACHED, name, title, detail, """
                 sudo sysctl net.ipv4.ip_forward   # there: it must be 1
                 sudo nsenter --net=/run/docker/netns/ingress_sbox sysctl net.ipv4.ip_forward   # must be 1 too, for a port in the mesh
-                sudo iptables -S DOCKER-USER; sudo nft list ruleset   # no rule may drop forwarded packets""");
+                sudo iptables -S DOCKER-USER; sudo nft list ruleset   # no rule may drop forwarded packets
+                sudo systemctl restart docker   # there, if its firewall was reloaded""");
+    }
+
+    private static String remedyForMissingTasks(String name, List<CheckResult> faults, World world) {
+        if (isStranded(name, world)) {
+            return "docker service update --force " + name;
+        }
+        String show = "docker service ps --no-trunc " + name;
+        // A daemon that was killed while a task started keeps that task's ports allocated until its next restart.
+        return faults.stream().anyMatch(fault -> fault.text().contains(SwarmTask.PORT_ALLOCATED))
+                ? show + "\nsudo systemctl restart docker   # where it fails, if docker ps shows nothing with that port"
+                : show;
     }
 
     private static boolean isStranded(String name, World world) {
@@ -157,7 +185,8 @@ public final class ServiceFindings {
         return switch (fault.kind()) {
             case LIST -> new Key(FindingCode.SERVICES_DEGRADED, Finding.SWARM);
             case NODE -> new Key(FindingCode.NODE_DOWN, host);
-            case TASKS, PORT_WITHOUT_TASK -> new Key(FindingCode.SERVICES_DEGRADED, service);
+            case UNUSED_PORT -> new Key(FindingCode.PORT_UNUSED, service);
+            case TASKS, CRASH_LOOP, PORT_WITHOUT_TASK -> new Key(FindingCode.SERVICES_DEGRADED, service);
             case NETWORK, OVERLAY -> new Key(FindingCode.NETWORK_BROKEN, host);
             case RULES -> new Key(FindingCode.DOCKER_RULES_MISSING, host);
             case PACKETS -> new Key(FindingCode.OVERLAY_PACKETS_LOST, host);

@@ -20,9 +20,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * One published port of a service, on one node that should serve it. {@link #checkAll} judges these by the
@@ -75,8 +79,52 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
 
     static List<CheckResult> checkAll(World world, SwarmSnapshot snapshot, Workload workload) {
         return listAll(world, snapshot, workload).stream()
-                .map(check -> check.resultIfSkipped().orElseGet(() -> check.judge(world)))
+                .collect(Collectors.groupingBy(PortCheck::service, LinkedHashMap::new, Collectors.toList()))
+                .values()
+                .stream()
+                .flatMap(ofService -> checkService(ofService, world))
                 .toList();
+    }
+
+    /** Stack files often publish a port that the program does not use yet, such as 443. */
+    private static Stream<CheckResult> checkService(List<PortCheck> checks, World world) {
+        Set<PublishedPort> inUse = checks.stream()
+                .filter(check -> check.canBeProbed()
+                        && check.outcome(world).filter(PortOutcome::answers).isPresent())
+                .map(PortCheck::port)
+                .collect(Collectors.toSet());
+        boolean mayAnswerSoon = inUse.isEmpty()
+                && checks.stream().anyMatch(check -> check.judge(world).state() == State.NOT_KNOWN_YET);
+        return checks.stream().map(check -> {
+            boolean unused = check.canBeProbed() && !inUse.contains(check.port()) && check.keepsRefusing(world);
+            if (unused && !inUse.isEmpty()) {
+                return CheckResult.ofService(
+                        Kind.UNUSED_PORT,
+                        check.service(),
+                        true,
+                        "port " + check.port().port() + " refuses connections, while another port answers");
+            }
+            return unused && mayAnswerSoon ? check.unsteady() : check.judge(world);
+        });
+    }
+
+    private Optional<PortOutcome> outcome(World world) {
+        return Optional.ofNullable(world.measurements().ports().get(endpoint));
+    }
+
+    private boolean keepsRefusing(World world) {
+        return world.measurements()
+                .failuresOf(endpoint)
+                .filter(run -> run.isDown() && run.outcome() == PortOutcome.REFUSED)
+                .isPresent();
+    }
+
+    /** Returns whether a probe has reached the service at any of its ports. */
+    public static boolean answersAnywhere(String service, World world) {
+        return world.workload().stream()
+                .flatMap(workload -> listAll(world, world.docker().snapshot().orElseThrow(), workload).stream())
+                .anyMatch(check -> check.service().equals(service)
+                        && check.outcome(world).filter(PortOutcome::answers).isPresent());
     }
 
     public boolean canBeProbed() {
@@ -97,7 +145,10 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
     }
 
     private CheckResult judge(World world) {
-        PortOutcome outcome = world.measurements().ports().get(endpoint);
+        if (!canBeProbed()) {
+            return resultIfSkipped().orElseThrow();
+        }
+        PortOutcome outcome = outcome(world).orElse(null);
         PortFailures failures = world.measurements().failuresOf(endpoint).orElse(null);
         if (outcome == null) {
             return new CheckResult(
@@ -123,12 +174,16 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
                 || (port.ingress() && failures.first().hasReachedAge(MAX_START_FAILURES, world.now()));
         boolean settled = started && nodesChanged.hasReachedAge(PortFailures.DOWN_AFTER, world.now());
         if (!settled || !(failures.isDown() || failures.isLossy())) {
-            return result(Kind.PORT, State.NOT_KNOWN_YET, "does not answer steadily yet");
+            return unsteady();
         }
         if (vanishes) {
             return result(Kind.FORWARDING, State.FAILED, "does not answer");
         }
         return result(Kind.PORT, State.FAILED, failures.isDown() ? "refuses connections" : "fails many connections");
+    }
+
+    private CheckResult unsteady() {
+        return result(Kind.PORT, State.NOT_KNOWN_YET, "does not answer steadily yet");
     }
 
     private CheckResult result(Kind kind, State state, String text) {

@@ -31,8 +31,10 @@ import java.util.stream.Collectors;
  * @param services the number of services that should have tasks
  * @param faults the checks that failed or whose result is not known yet
  * @param notChecked a description of each check that was skipped, with the reason
+ * @param unusedPorts the results of the kind {@link Kind#UNUSED_PORT}
  */
-public record ServiceHealth(int services, List<CheckResult> faults, List<String> notChecked) {
+public record ServiceHealth(
+        int services, List<CheckResult> faults, List<String> notChecked, List<CheckResult> unusedPorts) {
 
     /** Time after which a closed gossip port is a fault. Docker opens the port within 12 s of its start, or never. */
     private static final Duration GOSSIP_PORT_TIMEOUT = Duration.ofSeconds(30);
@@ -78,7 +80,10 @@ public record ServiceHealth(int services, List<CheckResult> faults, List<String>
                 .map(CheckResult::text)
                 .distinct()
                 .toList();
-        return Optional.of(new ServiceHealth(serviceCount, faults, notChecked));
+        List<CheckResult> unusedPorts = checks.stream()
+                .filter(check -> check.kind() == Kind.UNUSED_PORT)
+                .toList();
+        return Optional.of(new ServiceHealth(serviceCount, faults, notChecked, unusedPorts));
     }
 
     /**
@@ -97,7 +102,7 @@ public record ServiceHealth(int services, List<CheckResult> faults, List<String>
     }
 
     private static ServiceHealth withSingleFault(CheckResult fault) {
-        return new ServiceHealth(0, List.of(fault), List.of());
+        return new ServiceHealth(0, List.of(fault), List.of(), List.of());
     }
 
     /**
@@ -124,6 +129,7 @@ public record ServiceHealth(int services, List<CheckResult> faults, List<String>
                 checks.add(unreadyNodeResult(node, snapshot.isOwnNode(node.id())));
             }
         }
+        checks.addAll(TaskCheck.checkFirewallChains(workload, world.now().wall()));
         checks.addAll(NetworkCheck.checkAll(world, snapshot));
         checks.addAll(NetworkCheck.checkPackets(world, snapshot));
         // The port of a service in a crash loop never settles, and its missing tasks already tell the story.
@@ -188,6 +194,12 @@ public record ServiceHealth(int services, List<CheckResult> faults, List<String>
     /** Returns false if Docker failed to list the services, so that nothing was checked. */
     public boolean isKnown() {
         return faults.stream().noneMatch(fault -> fault.kind() == Kind.LIST);
+    }
+
+    public boolean keepsFailing(String service) {
+        return faults.stream()
+                .anyMatch(fault ->
+                        fault.kind() == Kind.CRASH_LOOP && fault.service().equals(Optional.of(service)));
     }
 
     /** Describes each service that lacks running tasks, for example {@code web 1/2}. */

@@ -68,6 +68,23 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
                 .toList();
     }
 
+    /** Returns a fault for each node on which a task has just failed to start for want of Docker's firewall chains. */
+    static List<CheckResult> checkFirewallChains(Workload workload, Instant now) {
+        return workload.tasks().stream()
+                .filter(task -> task.lacksFirewallChain() && task.hasFailedSince(now.minus(FAILURE_WINDOW)))
+                .filter(failed -> !hasRunSince(
+                        failed,
+                        workload.tasks().stream()
+                                .filter(task -> task.serviceId().equals(failed.serviceId())
+                                        && task.nodeId().equals(failed.nodeId()))
+                                .toList()))
+                .flatMap(task -> task.nodeId().stream())
+                .distinct()
+                .map(node -> CheckResult.ofNode(
+                        Kind.RULES, node, false, "a task can't start, because iptables lacks Docker's chain"))
+                .toList();
+    }
+
     /** The scheduler's error would mislead while a task only waits for the end of a node's return. */
     private static Optional<CheckResult> checkHeldBack(SwarmService service, List<SwarmTask> tasks, World world) {
         return NodeReturn.findAwaitedNode(service, tasks, world)
@@ -239,7 +256,8 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
                 text += "; Swarm starts no new task, but " + restartCommand + " does";
             }
         }
-        return CheckResult.ofService(summary.portDead() ? Kind.PORT_WITHOUT_TASK : Kind.TASKS, name, false, text);
+        Kind kind = summary.crashLooping() ? Kind.CRASH_LOOP : Kind.TASKS;
+        return CheckResult.ofService(summary.portDead() ? Kind.PORT_WITHOUT_TASK : kind, name, false, text);
     }
 
     private boolean isStarting(SwarmTask task) {

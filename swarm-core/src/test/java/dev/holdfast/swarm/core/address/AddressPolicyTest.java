@@ -989,6 +989,26 @@ class AddressPolicyTest {
         }
 
         @Test
+        void notesUnusedPortWhileAnotherOneAnswers() {
+            nodes.forEach(node -> node.openPorts = Set.of(80));
+            deployWeb(
+                    /* replicas= */ 1,
+                    /* ingress= */ true,
+                    Map.of(),
+                    webTaskOn("m2").build());
+
+            assertThat(runSeconds(STEADY_STATE_SECONDS)).containsOnly(FIT);
+            assertThat(findings())
+                    .containsExactly(
+                            "note: web publishes a port on which it does not listen. Seen: port 443 refuses connections, while another port answers."
+                                    + " | docker service update --publish-rm TARGET_PORT web   # if that is intended; with its mode, as you published it");
+
+            nodes.forEach(node -> node.openPorts = NO_PORTS);
+            runSeconds(DOWN_SECONDS);
+            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHED);
+        }
+
+        @Test
         void ignoresPortOfServiceThatIsScaledToZero() {
             nodes.forEach(node -> node.openPorts = NO_PORTS);
             deployWeb(/* replicas= */ 0, /* ingress= */ true, Map.of());
@@ -1059,7 +1079,7 @@ class AddressPolicyTest {
             assertThat(runSeconds(OVERLAY_SECONDS)).containsExactly(OUTDONE, FIT, FIT);
             assertThat(findings())
                     .containsExactly("error: Overlay packets to or from host1 are lost."
-                            + " Seen: overlay packets between a and b are lost; overlay packets between a and c are lost."
+                            + " Seen: overlay packets between a and b are lost; overlay packets between a and c are lost. They use UDP port 4789."
                             + " | sudo holdfast doctor   # on host1: it prints the command that lets the packets pass");
 
             a.overlay = OverlayOutcome.UNTESTED;
@@ -1106,7 +1126,8 @@ class AddressPolicyTest {
         @ParameterizedTest
         @ValueSource(booleans = {false, true})
         void namesLostLargePacketsUnlessNetworkHasItsOwnMtu(boolean ownMtu) {
-            networks = List.of(new OverlayNetwork("ingress", /* ingress= */ true, List.of(), ownMtu));
+            networks = List.of(
+                    new OverlayNetwork("ingress", /* ingress= */ true, List.of(), ownMtu, /* encrypted= */ false));
             a.overlay = OverlayOutcome.LARGE_LOST;
 
             assertThat(runSeconds(OVERLAY_SECONDS)).containsOnly(FIT);
@@ -1126,7 +1147,11 @@ class AddressPolicyTest {
         @Test
         void blamesOverlappingSubnetForDeadPorts() {
             networks = List.of(new OverlayNetwork(
-                    "ingress", true, List.of(Subnet.parse("10.0.0.0/24").orElseThrow()), false));
+                    "ingress",
+                    true,
+                    List.of(Subnet.parse("10.0.0.0/24").orElseThrow()),
+                    false,
+                    /* encrypted= */ false));
             a.builder.stub(
                     new Query.ListLocalSubnets(),
                     List.of(Subnet.parse("10.0.0.61/24").orElseThrow()));

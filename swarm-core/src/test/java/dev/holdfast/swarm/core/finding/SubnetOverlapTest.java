@@ -23,7 +23,8 @@ class SubnetOverlapTest {
                 ingress ? "ingress" : "backend",
                 ingress,
                 List.of(Subnet.parse(overlay).orElseThrow()),
-                false);
+                false,
+                /* encrypted= */ false);
         return SubnetOverlap.check(List.of(network), List.of(Subnet.parse(lan).orElseThrow()), List.of(web), portsFail);
     }
 

@@ -7,7 +7,9 @@ import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.ServiceFindings;
@@ -62,6 +64,23 @@ class ServiceFindingsTest {
     void reportsMissingReplica() {
         scaleWebToTwoReplicas();
         assertThat(findingsAfterSeconds(0)).containsExactly("services-degraded web");
+    }
+
+    @Test
+    void namesTheCureForAPortThatStaysAllocated() {
+        scaleWebToTwoReplicas();
+        host.tasks.add(new TaskBuilder("f", "web")
+                .slot(2)
+                .nodeId("m3")
+                .state(TaskState.FAILED)
+                .error(SwarmTask.PORT_ALLOCATED)
+                .build());
+
+        assertThat(ServiceFindings.of(host.builder.runSeconds(0).world(), "m1"))
+                .flatMap(Finding::remedy)
+                .containsExactly(
+                        "docker service ps --no-trunc web",
+                        "sudo systemctl restart docker   # where it fails, if docker ps shows nothing with that port");
     }
 
     @Test
