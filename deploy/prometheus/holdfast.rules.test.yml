@@ -44,10 +44,10 @@ tests:
       - alertname: HoldfastAgentDown
         eval_time: 6m30s
         exp_alerts:
-          - exp_labels: {severity: critical, job: holdfast, instance: "a:9651"}
+          - exp_labels: {severity: critical, job: holdfast}
             exp_annotations:
-              summary: "The agent at a:9651 can't be asked"
-              description: "The host is down or cut off, or its agent has ended: systemctl status holdfast, sudo journalctl -u holdfast."
+              summary: "Agents that can't be asked: 1"
+              description: "Their hosts are down or cut off, or they have ended: systemctl status holdfast, sudo journalctl -u holdfast."
       - alertname: HoldfastAgentDown
         eval_time: 8m
         exp_alerts: []
@@ -119,7 +119,7 @@ tests:
     interval: 15s
     input_series:
       - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
-        values: 3x20
+        values: 1x20
       - series: holdfast_tracker_up{job="holdfast", instance="a:9651", name="api", kind="script"}
         values: 0x20
     alert_rule_test:
@@ -260,3 +260,58 @@ tests:
             exp_annotations:
               summary: "Holdfast reports an error: changes-dropped"
               description: "holdfast status on any host says what it is, and what to do."
+
+  - name: two lost hosts are one alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="holdfast", instance="a:9651"}', values: 1 0x20}
+      - {series: 'up{job="holdfast", instance="b:9651"}', values: 1 0x20}
+      - {series: 'up{job="holdfast", instance="c:9651"}', values: 1x20}
+      - {series: 'holdfast_peers_configured{job="holdfast", instance="c:9651"}', values: 3x20}
+      - {series: 'holdfast_vrrp_state{job="holdfast", instance="a:9651", vrid="51", family="ipv4"}', values: 2 stale}
+      - {series: 'holdfast_vrrp_state{job="holdfast", instance="c:9651", vrid="51", family="ipv4"}', values: 1 2x20}
+      - {series: 'holdfast_peers_connected{job="holdfast", instance="c:9651"}', values: 2 0x20}
+      - {series: 'holdfast_problem{job="holdfast", instance="c:9651", code="host-unreachable", severity="error"}', values: 0 2x20}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (count_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="HoldfastError", severity="critical"}', value: 1}]
+
+  - name: hosts in maintenance are silent, be they off or only without their service
+    interval: 1m
+    input_series:
+      - {series: 'up{job="holdfast", instance="a:9651"}', values: 1 0x20}
+      - {series: 'up{job="holdfast", instance="b:9651"}', values: 1x20}
+      - {series: 'up{job="holdfast", instance="c:9651"}', values: 1x20}
+      - {series: 'holdfast_peers_configured{job="holdfast", instance="c:9651"}', values: 3x20}
+      - {series: 'holdfast_vrrp_state{job="holdfast", instance="a:9651", vrid="51", family="ipv4"}', values: 2 stale}
+      - {series: 'holdfast_vrrp_state{job="holdfast", instance="b:9651", vrid="51", family="ipv4"}', values: 1 3x20}
+      - {series: 'holdfast_vrrp_state{job="holdfast", instance="c:9651", vrid="51", family="ipv4"}', values: 1 2x20}
+      - {series: 'holdfast_peers_connected{job="holdfast", instance="c:9651"}', values: 2 1x20}
+      - {series: 'holdfast_tracker_up{job="holdfast", instance="b:9651", name="api", kind="script"}', values: 1 0x20}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (count_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples: []
+
+  - name: a MASTER that only Prometheus misses
+    interval: 1m
+    input_series:
+      - {series: 'up{job="holdfast", instance="a:9651"}', values: 1 0x20}
+      - {series: 'up{job="holdfast", instance="b:9651"}', values: 1x20}
+      - {series: 'up{job="holdfast", instance="c:9651"}', values: 1x20}
+      - {series: 'holdfast_peers_configured{job="holdfast", instance="c:9651"}', values: 3x20}
+      - {series: 'holdfast_vrrp_state{job="holdfast", instance="a:9651", vrid="51", family="ipv4"}', values: 2 stale}
+      - {series: 'holdfast_vrrp_state{job="holdfast", instance="c:9651", vrid="51", family="ipv4"}', values: 1x20}
+      - {series: 'holdfast_peers_connected{job="holdfast", instance="c:9651"}', values: 2x20}
+    alert_rule_test:
+      - alertname: HoldfastNoMaster
+        eval_time: 15m
+        exp_alerts: []
+      - alertname: HoldfastNotScraped
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: holdfast}
+            exp_annotations:
+              summary: "An agent runs that Prometheus does not reach"
+              description: "Its own problems raise no alert. List all hosts as targets, and open port 9651."

@@ -2,10 +2,10 @@
 groups:
   - name: holdfast
     rules:
-      # Every finding, with the severity that it has in messages and on the page.
+      # Every cause that is worth a message. The agents have left out its effects, and planned work.
       - alert: HoldfastError
         expr: max by (job, code) (holdfast_problem{severity="error"}) > 0
-        for: 2m
+        for: 2m # outlasts the effects that linger after their cause
         labels:
           severity: critical
         annotations:
@@ -14,22 +14,34 @@ groups:
 
       - alert: HoldfastWarning
         expr: max by (job, code) (holdfast_problem{severity="warning"}) > 0
-        for: 5m
+        for: 2m
         labels:
           severity: warning
         annotations:
           summary: "Holdfast reports a warning: {{ $labels.code }}"
           description: "holdfast status on any host says what it is, and what to do."
 
-      # What agents cannot see by themselves, or not without a token, and what is no finding.
+      # Agents with a token report on each other. The rules with "unless" stand in while no such agent answers.
+      - record: holdfast:agents_reporting
+        expr: count by (job) (holdfast_peers_configured > 1)
+
       - alert: HoldfastAgentDown
-        expr: up{job="holdfast"} == 0
-        for: 5m # outlasts a reboot; the other agents report a dead host sooner, as HoldfastError
+        expr: count by (job) (up{job="holdfast"} == 0) unless on (job) holdfast:agents_reporting
+        for: 5m # outlasts a reboot
         labels:
           severity: critical
         annotations:
-          summary: "The agent at {{ $labels.instance }} can't be asked"
-          description: "The host is down or cut off, or its agent has ended: systemctl status holdfast, sudo journalctl -u holdfast."
+          summary: "Agents that can't be asked: {{ $value }}"
+          description: "Their hosts are down or cut off, or they have ended: systemctl status holdfast, sudo journalctl -u holdfast."
+
+      - alert: HoldfastNotScraped
+        expr: max by (job) (holdfast_peers_connected) + 1 > sum by (job) (up{job="holdfast"})
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "An agent runs that Prometheus does not reach"
+          description: "Its own problems raise no alert. List all hosts as targets, and open port 9651."
 
       - alert: HoldfastAgentHangs
         expr: holdfast_up == 0
@@ -45,6 +57,7 @@ groups:
         expr: >-
           count by (job, vrid, family) (holdfast_vrrp_state == 2)
           > max by (job, vrid, family) (count by (job, instance, vrid, family) (holdfast_vrrp_state))
+          unless on (job) holdfast:agents_reporting
         # A lost host keeps its last state until a scrape of it has failed: by default up to 1m and a timeout of 10s.
         for: 90s
         labels:
@@ -57,6 +70,7 @@ groups:
         expr: >-
           sum by (job, vrid, family) (holdfast_vrrp_state == bool 2)
           < max by (job, vrid, family) (count by (job, instance, vrid, family) (holdfast_vrrp_state))
+          unless on (job) holdfast:agents_reporting
         # After a hand-over, the new MASTER may be scraped a minute later than the old one.
         for: 75s
         labels:
@@ -66,7 +80,10 @@ groups:
           description: "Its addresses are nowhere. holdfast status on any of the hosts tells what keeps them in FAULT."
 
       - alert: HoldfastFlapping
-        expr: sum by (job, vrrp_instance) (increase(holdfast_vrrp_transitions_total{to="MASTER"}[10m])) > 4.5
+        # In a rolling reboot or update, a host takes over twice at most.
+        expr: >-
+          sum by (job, vrrp_instance) (increase(holdfast_vrrp_transitions_total{to="MASTER"}[10m])) > 4.5
+          and max by (job, vrrp_instance) (increase(holdfast_vrrp_transitions_total{to="MASTER"}[10m])) > 2.5
         labels:
           severity: warning
         annotations:
@@ -79,6 +96,7 @@ groups:
           < 2 * max by (job, vrid, family) (count by (job, instance, vrid, family) (holdfast_vrrp_state))
           and count by (job, vrid, family) (max_over_time(holdfast_vrrp_state[1d]))
           > max by (job, vrid, family) (count by (job, instance, vrid, family) (holdfast_vrrp_state))
+          unless on (job) holdfast:agents_reporting
         for: 5m
         labels:
           severity: warning
@@ -87,7 +105,8 @@ groups:
           description: "The next failure takes its addresses away."
 
       - alert: HoldfastTrackerDown
-        expr: holdfast_tracker_up == 0
+        # A host in FAULT is in maintenance, or has a finding that names the tracker.
+        expr: holdfast_tracker_up == 0 unless on (job, instance) holdfast_vrrp_state == 3
         for: 2m
         labels:
           severity: warning

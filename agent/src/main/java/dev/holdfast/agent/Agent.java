@@ -20,6 +20,7 @@ import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.cluster.heal.HealEventForwarder;
 import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.cluster.survey.ContainerWatch;
 import dev.holdfast.agent.failover.notify.EventPublisher;
 import dev.holdfast.agent.failover.notify.NotifyEvent;
 import dev.holdfast.agent.failover.notify.NotifyHooks;
@@ -138,6 +139,7 @@ public final class Agent {
     private static final Duration WARM_UP_DELAY = Duration.ofSeconds(30);
 
     private final ConfigWatcher configWatcher;
+    private final ContainerWatch container = new ContainerWatch();
     private final RunDir runDir;
     private final Path stateDir;
     private final NotifyHooks hooks = new NotifyHooks(this::scriptsMayForce);
@@ -211,7 +213,7 @@ public final class Agent {
         this.alerts = new Alerts(history, scheduler);
         this.statusService = new StatusService(this::status, () -> this.config, this::otherAgents, this::members);
         this.monitor = new ClusterMonitor(statusService, history, alerts);
-        this.statusFeed = new StatusPageFeed(monitor::refresh, history::events, scheduler);
+        this.statusFeed = new StatusPageFeed(monitor::refreshIfChanged, history::events, scheduler);
         this.eventStreams = new ServerSentEvents(statusFeed);
         this.pages = new HttpPages(
                 statusService, monitor, statusFeed, timers, () -> this.config, this::isAlive, () -> running);
@@ -321,7 +323,8 @@ public final class Agent {
         http = new HttpApi(config.http().listen(), config.http().allowedHosts(), pages, eventStreams);
         // Healing starts last because the Docker client takes longest to load.
         applySwarmAndPeers(config);
-        history.start();
+        container.start(scheduler, () -> config, stateDir);
+        history.start(monitor::resume);
         monitor.start(scheduler, this::hasHighAdvertRate);
         startHostChecks(loaded);
         configWatcher.start(scheduler, Path.of(loaded.positions().file()), this::hasHighAdvertRate);
@@ -487,8 +490,8 @@ public final class Agent {
     private ReloadResult rejectInapplicableConfig(Exception reason) {
         String message = String.valueOf(reason.getMessage());
         reloadsRefused.incrementAndGet();
-        configStatus =
-                new AgentStatus.Configuration(configStatus.file(), configStatus.warnings(), Optional.of(message));
+        configStatus = new AgentStatus.Configuration(
+                configStatus.file(), configStatus.warnings(), Optional.of(configStatus.file()));
         LOG.error("The new configuration can't be applied: {}: everything stays as it was", message);
         return new ReloadResult(List.of(message), List.of());
     }
@@ -673,7 +676,7 @@ public final class Agent {
                         current.warnings().stream(), hostWarnings.getNow(List.of()).stream())
                 .toList();
         return new AgentStatus.Configuration(
-                current.file(), warnings, configWatcher.fault().or(current::reloadError));
+                current.file(), warnings, configWatcher.fault().or(current::reloadError), container.findings());
     }
 
     private PlannedWork plannedWork() {

@@ -147,7 +147,7 @@ class MonitoringTest {
         // What both depend on fails on both.
         Files.delete(healthyA);
         Files.delete(healthyB);
-        prometheus.awaitFiring(LIMIT, "HoldfastNoMaster", "HoldfastWarning", "HoldfastTrackerDown");
+        prometheus.awaitFiring(LIMIT, "HoldfastNoMaster");
         a.write("healthy", "");
         b.write("healthy", "");
         agentA.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.metrics;
 
+import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -17,9 +18,16 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
         gauge("holdfast.up", "1 if the event loop answered this scrape", scrape -> singleRow(scrape.up()));
         gauge(
                 "holdfast.problem",
-                "Problems of this host and between the hosts, by kind",
+                "Causes that have lasted long enough for a message, and notes, by kind",
                 scrape -> scrape.status().stream()
-                        .flatMap(status -> problemRows(scrape.findings().orElseGet(() -> HostFindings.of(status)))));
+                        .flatMap(status -> problemRows(scrape.findings().orElseGet(() -> failedChecks(status)))));
+    }
+
+    /** Without the tracker, only its own failure is known. */
+    private static List<Finding> failedChecks(AgentStatus status) {
+        return HostFindings.of(status).stream()
+                .filter(finding -> finding.code() == FindingCode.CHECK_FAILED)
+                .toList();
     }
 
     private static Stream<Row> problemRows(List<Finding> findings) {
@@ -28,10 +36,7 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
         Stream.of(FindingCode.values())
                 .filter(code -> code.scope() != FindingCode.Scope.DOCTOR)
                 .forEach(code -> counts.put(code, 0L));
-        findings.stream()
-                // An expected problem must not fire the alert rule of its code.
-                .filter(finding -> finding.severity() == finding.code().severity())
-                .forEach(finding -> counts.merge(finding.code(), 1L, Long::sum));
+        findings.forEach(finding -> counts.merge(finding.code(), 1L, Long::sum));
         return counts.entrySet().stream()
                 .map(count -> row(
                         count.getValue(),
