@@ -162,15 +162,17 @@ class AlertsTest {
         assertThat(a.tryCommand("status", "--check").exit()).isOne();
         assertThat(a.tryCommand("status", "--check", "--json").exit()).isOne();
         assertThat(a.tryCommand("status", "--check", "localhost").exit()).isZero();
-        assertThat(a.command("status")).contains("double quotes");
+        assertThat(a.command("status")).contains("[configuration-refused]");
         ntfy.await("problem", 1);
+        assertThat(a.metric("holdfast_problem", "code", "configuration-refused"))
+                .isOne();
 
         // This host does not trust the server.
         b.reload(good + ntfy.keys());
         Command.Output untrusted = b.tryCommand("alerts", "test");
         assertThat(untrusted.exit()).isOne();
         assertThat(untrusted.err()).contains("[tls]");
-        Await.untilEqual("the metric", SOON, () -> b.metric("holdfast_problem", "code", "alerts-failing"), 1.0);
+        Await.until("the problem", SOON, () -> b.problems().contains("alerts-failing"));
         assertThat(b.metric("holdfast_alerts_total", "result", "failure")).isPositive();
         for (AgentProcess agent : List.of(a, b)) {
             assertThat(untrusted.err() + agent.log() + agent.cluster() + agent.metrics())

@@ -48,9 +48,7 @@ class IncidentsTest {
         assertThat(messages.getFirst().text())
                 .contains(AgentCluster.VIP + " is on m2", "Switch on m1")
                 .doesNotContain("quorum");
-        assertThat(messages.getLast().text())
-                .contains("m1 is back after")
-                .containsPattern("The address moved in \\d s");
+        assertThat(messages.getLast().text()).contains("m1 is back after").doesNotContain("moved in");
         // The return of a manager may cause a real election, so only the time of the cut counts.
         String duringTheCut = history().split("host-back", -1)[0];
         assertThat(duringTheCut).containsOnlyOnce("host-lost").doesNotContain("quorum-lost");

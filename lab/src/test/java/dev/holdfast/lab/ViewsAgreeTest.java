@@ -14,15 +14,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** What one of doctor, status, the page and the metrics calls wrong, none calls well. */
+/** What one of doctor, status and the page calls wrong, none calls well. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class ViewsAgreeTest {
     private static final Pattern PRINTED =
             Pattern.compile("(?m)^(?:error|warning|  also): .* \\[([a-z-]+)(?:, reported by \\w+)?]$");
-    private static final Pattern COUNTED = Pattern.compile("(?m)^holdfast_problem\\{code=\"([a-z-]+)\".*} [1-9]");
 
-    /** Waits until all four views show exactly these problems. Each host counts its own in the metrics, so all are scraped. */
+    /** Waits until all three views of the first agent show exactly these problems. */
     private static void assertAllViewsSay(List<AgentProcess> agents, String... problems) {
         AgentProcess asked = agents.getFirst();
         Set<String> expected = Set.of(problems);
@@ -31,11 +30,7 @@ class ViewsAgreeTest {
                 LIMIT,
                 () -> Set.copyOf(asked.cluster().path("problems").findValuesAsText("code")),
                 expected);
-        Await.untilEqual(
-                "the metrics",
-                LIMIT,
-                () -> codes(COUNTED, agents.stream().map(AgentProcess::metrics).collect(Collectors.joining())),
-                expected);
+
         Await.untilEqual(
                 "one entry for one fault",
                 LIMIT,

@@ -21,7 +21,7 @@ public enum PeerRefusal {
     /** Two different agents use the same name. */
     NAME_TAKEN("another agent uses the same name"),
     /** A handshake, request or response timed out. */
-    TOO_SLOW("it was too slow"),
+    TOO_SLOW("it did not answer"),
     /** Too many connections, in total or from one address, or too many open requests. */
     TOO_MANY("there are too many connections or requests already"),
     /** A frame exceeds the size limit. */

@@ -6,6 +6,7 @@ import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster;
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
 import dev.holdfast.agent.monitoring.alerts.ScriptedSwarm;
+import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.ClusterStatusText;
 import dev.holdfast.agent.monitoring.status.GoldenFile;
@@ -476,6 +477,55 @@ class IncidentTextsTest {
         step("cube01 and cube02 shut down", () -> List.of(cube01, cube02).forEach(Host::shutDown), 180);
         step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 120);
         finish("unmeasured", "shop_web does not run", "2 of 3 hosts are down");
+    }
+
+    @Test
+    void outageOfAServiceThatHasLostTasksIsNews() throws IOException {
+        var second = cluster.swarm().deploy("shop_web", "cube03");
+        start();
+        step("one replica of shop_web begins to crash", () -> web.setCrashing(true), 900);
+        step("the other one too", () -> second.setCrashing(true), 120);
+        step("both are repaired", () -> List.of(web, second).forEach(replica -> replica.setCrashing(false)), 120);
+        finish("worse", "shop_web has lost tasks", "shop_web does not run");
+    }
+
+    @Test
+    void returnOfAHostExcusesNoTaskThatKeepsFailing() throws IOException {
+        var second = cluster.swarm().deploy("shop_web", "cube03").tiedTo("cube03");
+        start();
+        step("cube01 loses power", cube01::losePower, 120);
+        step("it boots", cube01::boot, 20);
+        step("the firewall of cube03 is reloaded, and its task ends", second::loseFirewallChains, 180);
+        status(cube03);
+        assertThat(cluster.transcript()).doesNotContain("All is well");
+        finish("firewall-reload", "cube01 is down", "Docker's firewall rules are gone on cube03");
+    }
+
+    @Test
+    void newAddressOfTheOnlyManagerComesFirst() throws IOException {
+        List.of("cube01", "cube03").forEach(cluster.swarm()::demote);
+        cluster.swarm().deploy("mail", "cube01").withData().tiedTo("cube01");
+        start();
+        step("cube02 gets another address", () -> cluster.swarm().renumber("cube02"), 240);
+        status(cube02);
+        assertThat(cube03.status().problems())
+                .filteredOn(Finding::isError)
+                .extracting(Finding::title)
+                .containsExactly("The Swarm node on cube02 needs a repair");
+        finish("only-manager-renumbered", "The Swarm node on cube02 needs a repair");
+    }
+
+    @Test
+    void restartOfTheAgentForgetsNoOpenProblem() throws IOException {
+        start();
+        step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 150);
+        step("the agent on cube03 stops", cube03::stopAgent, 10);
+        step("it starts again", () -> cube03.startAgent(false), 180);
+        step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 120);
+        assertThat(cube03.events())
+                .filteredOn(event -> event.kind() == Event.Kind.HOST_LOST)
+                .hasSize(2);
+        finish("restart-in-outage", "2 of 3 hosts are down", "The Swarm is repaired, but shop_db is not back");
     }
 
     private void start() {

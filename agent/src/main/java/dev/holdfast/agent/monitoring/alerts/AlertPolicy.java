@@ -136,20 +136,28 @@ final class AlertPolicy {
             return Optional.empty();
         }
 
-        MessageComposer composer = new MessageComposer(problems.report(), history, firing, now.wall());
+        // A problem message only mentions a running repair, whose end deserves a message of its own.
+        AlertHistory due = !fresh.isEmpty() && problems.report().has(FindingCode.REPAIR_RUNNING)
+                ? history.withoutForces()
+                : history;
+        MessageComposer composer = new MessageComposer(problems.report(), due, firing, now.wall());
         boolean mayFollowUp = history.clockMillis() - history.lastSentMillis() >= GROUP_INTERVAL.toMillis();
         boolean mayEnd = hasEnded && started.hasReachedAge(START_GRACE, now);
         // A new warning or a repair waits for an all-clear that is near, which tells it.
         boolean allClearIsNext = hasEnded && !hasErrors && !hasUrgentNotice;
         if (mayEnd && mayFollowUp && allClearIsNext && problems.isAllClear()) {
-            return draft(Optional.of(composer.allClear()), firingIds.stream(), history, /* hasErrors= */ false);
+            return draft(Optional.of(composer.allClear()), firingIds.stream(), due, /* hasErrors= */ false);
         }
         Duration wait = awaitsHealer(presence) ? DECISION_WAIT : GROUP_WAIT;
         boolean settled = problems.isSettled() && mayFollowUp && !allClearIsNext;
         if (hasLasted(urgentSince, wait, now) || hasLasted(newsSince, settled ? wait : MAX_SETTLE_TIME, now)) {
             // What was told stays in the receipt, so that its end is told too.
             Stream<Integer> listed = Stream.concat(firingIds.stream(), told.stream());
-            return draft(Optional.of(composer.news(fresh)), listed, history, hasErrors || last.hasErrors());
+            return draft(
+                    Optional.of(fresh.isEmpty() ? composer.notice() : composer.problem(fresh)),
+                    listed,
+                    due,
+                    hasErrors || last.hasErrors());
         }
         boolean partlyOver = mayEnd && hasErrors && !hasNews && !stillOpen.equals(told);
         return partlyOver ? draft(Optional.empty(), stillOpen.stream(), history, hasErrors) : Optional.empty();
@@ -234,7 +242,7 @@ final class AlertPolicy {
     }
 
     private static int id(Problem problem) {
-        return DeliveryReceipt.id(problem.key());
+        return DeliveryReceipt.id(problem.id());
     }
 
     private static boolean hasLasted(Optional<Timestamp> since, Duration time, Timestamp now) {

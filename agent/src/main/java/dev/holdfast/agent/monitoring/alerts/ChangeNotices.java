@@ -60,6 +60,9 @@ public final class ChangeNotices {
                             .and(SECURITY_ADVICE));
         }
         changedSettings(change)
+                // A host that learns the URL with which the cluster began has seen no change.
+                .filter(setting -> setting.generation() > 0
+                        || change.before().setting(setting.key()).isPresent())
                 .forEach(setting ->
                         notices.put("set/" + setting.key().label() + "/" + setting.generation(), describe(setting)));
         return notices;

@@ -11,96 +11,72 @@ import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Words a message from the texts of the findings and the events. {@link AlertPolicy} decides when one is due.
+ * Words the three forms of a message: a {@link #problem}, a {@link #notice} and the {@link #allClear}. Their sentences
+ * are those of the findings and the events. {@link AlertPolicy} decides when one is due.
  *
  * @param firing the open problems, errors and causes first
  */
 record MessageComposer(ClusterReport report, AlertHistory history, List<Problem> firing, Instant now) {
-
     private static final int MAX_LINE_LENGTH = 450;
+    private static final int MAX_ITEMS = 3;
 
-    /** Returns three lines: what is over, where the addresses are, and what is left to do. */
-    AlertMessage allClear() {
-        List<Finding> warnings = firing.stream().map(Problem::finding).toList();
-        String left = warnings.isEmpty()
-                ? "There is nothing to do."
-                : "Still open: " + oneLine(warnings.stream().map(warning -> warning.title() + "."))
-                        + " See: holdfast status";
-        // Docker notices a lost quorum late, so only the hosts tell how long that lasted.
-        boolean hostsWereLost = history.endings().stream().anyMatch(event -> event.kind() == Event.Kind.HOST_BACK);
-        Stream<Event> endings = history.endings().stream()
-                .filter(event -> !hostsWereLost || event.kind() != Event.Kind.QUORUM_BACK)
-                .sorted(Comparator.comparing(Event::kind));
-        return newMessage(
-                AlertMessage.Kind.RESOLVED,
-                Event.Level.OK,
-                warnings.isEmpty() ? "All is well again" : "All is well again, apart from warnings",
-                List.of(
-                        oneLine(Stream.concat(
-                                history.notices().stream().map(this::describeNotice), endings.map(Event::text))),
-                        describeAddresses(),
-                        left));
-    }
+    /** A failover belongs to the loss of a host unless it came this much earlier. */
+    private static final Duration FAILOVER_SLACK = Duration.ofSeconds(10);
 
-    /** Returns the message about the problems that have not been told yet, and about the notices. */
-    AlertMessage news(List<Problem> fresh) {
-        Optional<Event> force = history.notices().stream()
-                .filter(event -> event.kind() == Event.Kind.FORCED)
-                .findFirst();
-        List<String> lines = new ArrayList<>(toLines(history.notices().stream().map(this::describeNotice)));
-        if (fresh.isEmpty()) {
-            return notice(force, lines);
-        }
-
+    /** Says what is wrong, and what to do. The argument has the problems that have not been told yet. */
+    AlertMessage problem(List<Problem> fresh) {
         Problem main = fresh.getFirst();
-        String title = force.isPresent()
-                        && isRepaired()
-                        && main.finding().isError()
-                        && main.finding().code().isServiceFault()
-                ? describeMissing(fresh)
-                : report.headline(main.finding());
-        Presence presence = report.presence();
-        boolean aboutHosts = main.finding().code() == FindingCode.HOST_UNREACHABLE && !presence.isCutOff();
-        List<String> down = presence.down().stream()
-                .filter(_ -> aboutHosts)
-                .map(ClusterReport.Agent::name)
-                .toList();
-        if (!down.isEmpty()) {
-            lines.add(self() + " gets no answer from " + TextFormat.joinWithAnd(down) + ". " + describeAddresses());
+        List<Finding> findings = fresh.stream().map(Problem::finding).distinct().toList();
+        boolean leftByRepair = findForce().isPresent()
+                && report.isRepaired()
+                && main.finding().code().isServiceFault();
+        String title = leftByRepair ? describeMissing(findings) : report.headline(main.finding());
+
+        List<String> lines = new ArrayList<>(notices());
+        if (report.isAboutDownHost(main.finding())) {
+            lines.add(self() + " gets no answer from "
+                    + Presence.names(report.presence().down()) + ". "
+                    + addresses(main.since().wall().minus(FAILOVER_SLACK)));
+            lines.addAll(describe(findings.stream()
+                    .filter(finding -> !report.isAboutDownHost(finding))
+                    .toList()));
+            report.describeStoppedServices().ifPresent(lines::add);
+        } else {
+            lines.add(
+                    lines.isEmpty()
+                            ? main.finding().detail().orElse("")
+                            : main.finding().text());
+            lines.addAll(describe(findings.subList(1, findings.size())));
         }
-        lines.addAll(toLines(fresh.stream()
-                .map(Problem::finding)
-                .filter(finding -> finding.code() != FindingCode.HOST_UNREACHABLE || !down.contains(finding.subject()))
-                .map(finding -> lines.isEmpty() && finding.title().equals(title)
-                        ? finding.detail().orElse("")
-                        : finding.text())));
-        report.findings()
+        lines.addAll(describe(report.findings()
                 .filter(finding -> finding.code() == FindingCode.REPAIR_RUNNING)
-                .forEach(repair -> lines.add(repair.text()));
-        report.describeStoppedServices().filter(_ -> aboutHosts).ifPresent(lines::add);
-        lines.addAll(describeNextSteps(main.cause()));
-        return newMessage(
+                .toList()));
+        lines.addAll(toDo(main.cause()));
+        return message(
                 AlertMessage.Kind.PROBLEM,
                 main.finding().isError() ? Event.Level.ERROR : Event.Level.WARNING,
                 title,
                 lines);
     }
 
-    private AlertMessage notice(Optional<Event> force, List<String> lines) {
-        Event notice = force.orElse(history.notices().getLast());
-        String title = force.isEmpty()
-                ? notice.description().title()
-                : notice.host() + (isRepaired() ? " has repaired the Swarm" : " has begun to repair the Swarm");
-        if (force.isEmpty() && lines.size() == 1) {
+    /** Says what Holdfast or an operator has done, and which error is still open. */
+    AlertMessage notice() {
+        Event notice = findForce().orElse(history.notices().getLast());
+        String title = notice.description().title();
+        List<String> lines = new ArrayList<>(notices());
+        if (notice.kind() == Event.Kind.FORCED) {
+            title = notice.host()
+                    + (report.isRepaired() ? " has repaired the Swarm" : " has begun to repair the Swarm");
+        } else if (lines.size() == 1) {
             notice.description().detail().ifPresent(body -> lines.set(0, body));
         }
         firing.stream()
@@ -108,101 +84,107 @@ record MessageComposer(ClusterReport report, AlertHistory history, List<Problem>
                 .findFirst()
                 .ifPresent(error -> {
                     lines.add("Still open: " + report.headline(error.finding()) + ".");
-                    lines.addAll(describeNextSteps(error.cause()));
+                    lines.addAll(toDo(error.cause()));
                 });
-        return newMessage(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines);
+        return message(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines);
+    }
+
+    /** Says who is back, where the addresses are, and what is left to do. */
+    AlertMessage allClear() {
+        // Docker notices a lost quorum late, so the hosts tell better how long that lasted.
+        List<Event> hosts = history.returns().stream()
+                .filter(event -> event.kind() == Event.Kind.HOST_BACK)
+                .toList();
+        Stream<String> returns =
+                (hosts.isEmpty() ? history.returns() : hosts).stream().map(Event::text);
+        String left = firing.isEmpty()
+                ? "There is nothing to do."
+                : "Still open: " + titles(firing.stream().map(Problem::finding)) + " See: holdfast status";
+        return message(
+                AlertMessage.Kind.RESOLVED,
+                Event.Level.OK,
+                firing.isEmpty() ? "All is well again" : "All is well again, apart from warnings",
+                List.of(
+                        oneLine(Stream.concat(notices().stream(), returns)),
+                        addresses(history.hasUntoldOutage() ? Instant.MIN : now),
+                        left));
+    }
+
+    private Optional<Event> findForce() {
+        return history.notices().stream()
+                .filter(event -> event.kind() == Event.Kind.FORCED)
+                .findFirst();
     }
 
     /** The history tells a force as it happens, and with its reason. Afterwards, only what it cost is of interest. */
-    private String describeNotice(Event notice) {
-        return notice.kind() == Event.Kind.FORCED && isRepaired()
-                ? notice.host() + " had to force a new cluster, which restarted its tasks."
-                : notice.text();
+    private List<String> notices() {
+        return history.notices().stream()
+                .map(notice -> notice.kind() == Event.Kind.FORCED && report.isRepaired()
+                        ? notice.host() + " had to force a new cluster, which restarted its tasks."
+                        : notice.text())
+                .toList();
     }
 
-    private boolean isRepaired() {
-        return Stream.of(
-                        FindingCode.SWARM_NO_LEADER,
-                        FindingCode.REPAIR_RUNNING,
-                        FindingCode.TWO_LEADERS,
-                        FindingCode.DOCKER_DOWN,
-                        FindingCode.NETWORK_BROKEN,
-                        FindingCode.DOCKER_RULES_MISSING)
-                .noneMatch(report::has);
+    /** A few findings get a line each. More share one, without their details. */
+    private static List<String> describe(List<Finding> findings) {
+        return findings.size() < MAX_ITEMS
+                ? findings.stream().map(Finding::text).toList()
+                : List.of(titles(findings.stream()));
     }
 
-    private static String describeMissing(List<Problem> fresh) {
-        List<String> missing = fresh.stream()
-                .map(Problem::finding)
+    private static String describeMissing(List<Finding> findings) {
+        List<String> names = findings.stream()
                 .filter(finding -> finding.code().isServiceFault())
                 .map(Finding::subject)
                 .distinct()
                 .sorted()
                 .toList();
-        return "The Swarm is repaired, but " + Excerpt.join(", ", missing) + (missing.size() == 1 ? " is" : " are")
+        return "The Swarm is repaired, but " + Excerpt.join(", ", names) + (names.size() == 1 ? " is" : " are")
                 + " not back";
     }
 
-    /** Returns where the addresses are, and how long their failovers took. */
-    private String describeAddresses() {
-        Stream<String> shared = report.addresses().stream()
-                .flatMap(group ->
-                        group
-                                .holder()
-                                .map(holder -> Excerpt.join(", ", group.addresses()) + " is on " + holder + ".")
-                                .stream());
-        Stream<String> ofServices = report.presence().self().status().stream()
-                .flatMap(local -> local.vrrp().serviceAddresses().stream())
-                .filter(address -> !address.holders().isEmpty())
-                .map(address -> address.address() + " is on " + TextFormat.joinWithAnd(address.holders()) + ".");
-        Stream<String> moves = history.failovers().entrySet().stream()
-                .map(move -> (history.failovers().size() == 1
-                                        && report.addresses().size() == 1
-                                ? "The address"
-                                : move.getKey())
-                        + " moved in " + TextFormat.duration(move.getValue().plusMillis(999)) + ".");
-        return (oneLine(Stream.concat(shared, ofServices)) + " " + oneLine(moves)).strip();
+    /** Says where the addresses are, and how long the failovers since the given time took. */
+    private String addresses(Instant since) {
+        boolean onlyOne = history.failovers().size() == 1 && report.addresses().size() == 1;
+        Stream<String> moves = history.failovers().stream()
+                .filter(move -> now.minus(move.age()).isAfter(since))
+                .map(move -> (onlyOne ? "The address" : move.addresses()) + " moved in "
+                        + TextFormat.duration(move.duration().plusMillis(999)) + ".");
+        return oneLine(Stream.concat(report.describeHolders().limit(MAX_ITEMS), moves.limit(MAX_ITEMS)));
     }
 
     /** Returns the remedy of the cause, and those of the obstacles among its effects. */
-    private List<String> describeNextSteps(Finding cause) {
-        return toLines(cause.withVisibleEffects()
-                .filter(finding ->
-                        !finding.remedy().isEmpty() && (finding.equals(cause) || finding.code() != cause.code()))
-                .filter(finding -> finding.code() != FindingCode.HEALING_BLOCKED || finding.equals(cause))
-                .flatMap(this::stepsOf)
-                .map(step -> "To do: " + step));
-    }
-
-    /** A procedure gets general advice, because its commands may be stale and harmful by the time they are read. */
-    private Stream<String> stepsOf(Finding finding) {
-        boolean isProcedure = finding.remedy().size() > 1
-                && finding.code() != FindingCode.HOST_UNREACHABLE
-                && finding.code() != FindingCode.SWARM_NO_LEADER;
-        return isProcedure
-                ? Stream.of(Advice.remedy(finding.code(), finding.host().orElse(self())))
-                : finding.remedy().stream();
+    private List<String> toDo(Finding cause) {
+        return cause.withVisibleEffects()
+                .filter(finding -> finding.equals(cause)
+                        || (finding.code() != cause.code() && finding.code() != FindingCode.HEALING_BLOCKED))
+                .flatMap(finding -> Advice.forMessage(finding, self()).stream())
+                .map(step -> "To do: " + step)
+                .toList();
     }
 
     private String self() {
         return report.presence().self().name();
     }
 
+    private static String titles(Stream<Finding> findings) {
+        return oneLine(findings.map(finding -> finding.title() + "."));
+    }
+
     private static String oneLine(Stream<String> sentences) {
-        return String.join(" ", toLines(sentences));
+        return sentences.distinct().collect(Collectors.joining(" "));
     }
 
-    private static List<String> toLines(Stream<String> sentences) {
-        return TextFormat.firstFew(sentences.map(text -> Printable.line(Printable.truncate(text, MAX_LINE_LENGTH))));
-    }
-
-    private AlertMessage newMessage(AlertMessage.Kind kind, Event.Level level, String title, List<String> lines) {
+    private AlertMessage message(AlertMessage.Kind kind, Event.Level level, String title, List<String> lines) {
         String text = lines.stream()
                 .filter(line -> !line.isEmpty())
-                .map(String::strip)
+                .map(line -> Printable.line(Printable.truncate(line.strip(), MAX_LINE_LENGTH)))
+                .distinct()
                 .collect(Collectors.joining("\n"));
-        List<String> keys =
-                firing.stream().map(problem -> problem.finding().key()).toList();
+        List<String> keys = firing.stream()
+                .map(problem -> problem.finding().key())
+                .distinct()
+                .toList();
         return new AlertMessage(kind, level, title, text, keys, now, self());
     }
 }

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BinaryOperator;
 
 /**
  * The part of the event log that the next message to one receiver (a webhook or a command) needs. An
@@ -16,17 +15,19 @@ import java.util.function.BinaryOperator;
  * @param lastReceipt the latest receipt, whichever host wrote it
  * @param lastSentMillis when that was written, on the logical clock of the event log
  * @param notices the one-off announcements and forced new clusters that no message has reported yet, oldest first
- * @param endings the latest end of each problem of the incident, or else since the latest message
- * @param failovers the longest failover of each group of addresses in the same time
+ * @param returns the latest return of each host and of the leader in the incident, or else since the latest message
+ * @param failovers the latest failover of each group of addresses since the latest message
  * @param clockMillis the current time on the logical clock of the event log, on which connected hosts agree
  */
 public record AlertHistory(
         DeliveryReceipt lastReceipt,
         long lastSentMillis,
         List<Event> notices,
-        List<Event> endings,
-        Map<String, Duration> failovers,
+        List<Event> returns,
+        List<Failover> failovers,
         long clockMillis) {
+    /** How long some addresses were without a holder, and how long ago that ended. */
+    public record Failover(String addresses, Duration duration, Duration age) {}
 
     /** Events that are older than this when the first message is sent are no longer reported. */
     private static final Duration MAX_AGE = Duration.ofMinutes(30);
@@ -37,7 +38,15 @@ public record AlertHistory(
     /** Returns whether a failover or the loss of a host was over before any alarm went out. Clients may have noticed. */
     public boolean hasUntoldOutage() {
         return !lastReceipt.hasErrors()
-                && (!failovers.isEmpty() || endings.stream().anyMatch(event -> event.kind() == Event.Kind.HOST_BACK));
+                && (!failovers.isEmpty() || returns.stream().anyMatch(event -> event.kind() == Event.Kind.HOST_BACK));
+    }
+
+    /** Returns a copy without the forced new clusters, which leaves them to a later message. */
+    public AlertHistory withoutForces() {
+        List<Event> others = notices.stream()
+                .filter(event -> event.kind() != Event.Kind.FORCED)
+                .toList();
+        return new AlertHistory(lastReceipt, lastSentMillis, others, returns, failovers, clockMillis);
     }
 
     /** Extracts the history of one receiver. {@code now} is on the logical clock of the event log. */
@@ -64,20 +73,20 @@ public record AlertHistory(
                 .filter(event -> !sentNotices.contains(DeliveryReceipt.id(event.key())))
                 .limit(DeliveryReceipt.MAX_IDS)
                 .toList();
-        Map<String, Event> endings = new LinkedHashMap<>();
-        Map<String, Duration> failovers = new TreeMap<>();
-        for (Timeline.Item item : timeline.itemsAfter(last.hasErrors() ? incidentStart : Math.max(lastSent, oldest))) {
-            // Another host may record an end only after the all-clear has told it.
-            boolean told = !last.hasErrors() && item.source().eventTime() < lastSent + POLL_SLACK_MILLIS;
-            if (item.event().kind().level() == Event.Level.OK && !told) {
-                endings.put(item.event().key(), item.event());
-            } else if (item.failover().isPositive()) {
-                failovers.merge(
-                        item.event().description().subject(),
-                        item.failover(),
-                        BinaryOperator.maxBy(Duration::compareTo));
+        Map<String, Event> returns = new LinkedHashMap<>();
+        Map<String, Failover> failovers = new TreeMap<>();
+        long start = last.hasErrors() ? incidentStart : Math.max(lastSent, oldest);
+        for (Timeline.Item item : timeline.itemsAfter(start)) {
+            long time = item.source().eventTime();
+            // Another host may record a return only after the previous all-clear has told it.
+            if (item.event().kind().isReturn() && time >= start + POLL_SLACK_MILLIS) {
+                returns.put(item.event().key(), item.event());
+            } else if (item.failover().isPositive() && item.source().logicalTime() > lastSent) {
+                String addresses = item.event().description().subject();
+                failovers.put(addresses, new Failover(addresses, item.failover(), Duration.ofMillis(now - time)));
             }
         }
-        return new AlertHistory(last, lastSent, notices, List.copyOf(endings.values()), failovers, now);
+        return new AlertHistory(
+                last, lastSent, notices, List.copyOf(returns.values()), List.copyOf(failovers.values()), now);
     }
 }

@@ -127,6 +127,19 @@ class AlertPolicyTest {
     }
 
     @Test
+    void reportsRepairThatBeganBeforeTheFirstMessage() {
+        cluster.run(5, poweredOff("a", "b"), NO_LEADER);
+        cluster.history("c").recordForce();
+        cluster.run(90, poweredOff("a", "b"), problem(FindingCode.REPAIR_RUNNING, "c"));
+        cluster.run(300, poweredOff("a", "b"), nodeDown("a"), nodeDown("b"));
+
+        recoverAndAssertMessages(
+                errorFrom("c", "2 of 3 hosts are down"),
+                warningFrom("c", "c has repaired the Swarm"),
+                resolvedFrom("a"));
+    }
+
+    @Test
     void reportsServiceWhoseDataIsOnLostHost() {
         cluster.run(30, poweredOff("a"));
         // Swarm notices the loss. Of its three effects, only the outage of db deserves a second message.
@@ -317,13 +330,28 @@ class AlertPolicyTest {
     }
 
     @Test
-    void statesFailoverTimeInResolution() {
+    void statesFailoverTimeOnce() {
         // The simulated failover takes 3.6 s. The ten minutes without a MASTER exist only in the view of a.
         cluster.history("b").recordFailover();
         cluster.run(ENOUGH_FOR_ANY_ALERT, unplugged("a"), problemOn("a", FindingCode.NO_MASTER, "vip"));
 
-        assertThat(cluster.recover().getLast().text())
-                .isEqualTo("a is back after 10 min 5 s.\n10.0.0.70 moved in 4 s.\nThere is nothing to do.");
+        assertThat(cluster.recover())
+                .extracting(AlertMessage::text)
+                .containsExactly(
+                        "b gets no answer from a. 10.0.0.70 moved in 4 s.\nTo do: Switch on a, or check the cable and that Holdfast runs there.",
+                        "a is back after 10 min 5 s.\nThere is nothing to do.");
+    }
+
+    @Test
+    void leavesEarlierFailoverOutOfLaterLoss() {
+        cluster.run(ENOUGH_FOR_ERROR, NO_MASTER_ERROR);
+        cluster.history("b").recordFailover();
+        cluster.run(180, NO_MASTER_ERROR);
+        cluster.run(ENOUGH_FOR_ERROR, NO_MASTER_ERROR, poweredOff("c"));
+
+        assertThat(cluster.recover().get(1).text())
+                .isEqualTo(
+                        "a gets no answer from c.\nTo do: Switch on c, or check the cable and that Holdfast runs there.");
     }
 
     @Test
@@ -340,14 +368,6 @@ class AlertPolicyTest {
 
         assertThat(cluster.recover().getLast().text())
                 .contains("a is back after 1 min 15 s.", "b is back after 1 min 15 s.", "c is back after 1 min 15 s.");
-    }
-
-    @Test
-    void statesDurationOfServiceOutageInResolution() {
-        cluster.run(120, problem(FindingCode.ADDRESS_NOT_SERVED, "dns"));
-
-        assertThat(cluster.recover().getLast().text())
-                .isEqualTo("The alarm \"address-not-served\" ends after 2 min 0 s.\nThere is nothing to do.");
     }
 
     @ParameterizedTest(name = "services stay down for {0} s")

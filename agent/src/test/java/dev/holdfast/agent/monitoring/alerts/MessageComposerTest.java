@@ -38,8 +38,7 @@ class MessageComposerTest {
         String lost = "c gets no answer from a and b.\nThe Swarm has no leader. Nothing moves.";
         String switchOn = "\nTo do: Switch on a and b, or check the cable and that Holdfast runs there.";
         return Stream.of(
-                Arguments.of(
-                        "guarded", "wait", "hold", lost + " Holdfast decides in 20 s whether to repair it." + switchOn),
+                Arguments.of("guarded", "wait", "hold", lost + switchOn),
                 Arguments.of(
                         "guarded",
                         "wait",
@@ -98,6 +97,7 @@ class MessageComposerTest {
         tracker.update(report, NOW);
         List<Problem> firing =
                 tracker.update(report, NOW.plus(Duration.ofMinutes(2))).firing();
-        return new MessageComposer(report, history.alertHistory("alerts.url"), firing, NOW.wall()).news(firing);
+        var composer = new MessageComposer(report, history.alertHistory("alerts.url"), firing, NOW.wall());
+        return firing.isEmpty() ? composer.notice() : composer.problem(firing);
     }
 }

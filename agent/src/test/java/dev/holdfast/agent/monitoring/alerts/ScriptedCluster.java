@@ -245,7 +245,7 @@ public final class ScriptedCluster {
             stateSince = now;
             world = World.initial(now, world.config(), world.persistentState());
             policy = new AlertPolicy(RECEIVER, now);
-            history.recordStart(justBooted);
+            tracker.resume(history.recordStart(justBooted), now);
         }
 
         public void stopAgent() {

@@ -74,6 +74,7 @@ public final class ScriptedSwarm {
         private boolean drained;
         private boolean paused;
         boolean drainedByUser;
+        Optional<LocalFacts.AddressChange> addressChange = Optional.empty();
         private boolean worker;
         private NodeState state = NodeState.READY;
         private Timestamp startedAt = now.minus(Duration.ofDays(1));
@@ -95,7 +96,8 @@ public final class ScriptedSwarm {
         }
 
         private boolean reaches(Node other) {
-            return equals(other) || (connected && other.isOnline());
+            return equals(other)
+                    || (connected && other.isOnline() && addressChange.isEmpty() && other.addressChange.isEmpty());
         }
 
         private SwarmNode describe() {
@@ -139,6 +141,7 @@ public final class ScriptedSwarm {
         private boolean hasData;
         private boolean nightly;
         private boolean crashing;
+        private String error = "task: non-zero exit (1)";
         private boolean lacksReplica;
 
         private Service(String name, Node node) {
@@ -180,6 +183,12 @@ public final class ScriptedSwarm {
             lacksReplica = on;
         }
 
+        /** Makes each start fail, as after a reload of the host's firewall. */
+        public void loseFirewallChains() {
+            crashing = true;
+            error = "starting container failed, No chain/target/match";
+        }
+
         public void setCrashing(boolean on) {
             crashing = on;
         }
@@ -194,7 +203,7 @@ public final class ScriptedSwarm {
                     // A task that sits out its restart delay is reported so, even if no node would take it.
                     desired == TaskState.READY ? TaskState.WAITING : state,
                     switch (state) {
-                        case FAILED -> Optional.of("task: non-zero exit (1)");
+                        case FAILED -> Optional.of(error);
                         case PENDING ->
                             Optional.of("no suitable node (scheduling constraints not satisfied on 2 nodes)");
                         default -> Optional.empty();
@@ -292,6 +301,13 @@ public final class ScriptedSwarm {
         Node node = node("id-" + host);
         node.drained = on;
         node.drainedByUser = on;
+    }
+
+    /** Gives a host another address. The other nodes then no longer find its Docker. */
+    public void renumber(String host) {
+        Node node = node("id-" + host);
+        node.addressChange = Optional.of(new LocalFacts.AddressChange(
+                InetAddress.ofLiteral(node.address), InetAddress.ofLiteral("10.0.0.99"), "eth0"));
     }
 
     public void demote(String host) {
@@ -482,7 +498,12 @@ public final class ScriptedSwarm {
                     case Query.FindUnreachableRouters _ -> new OneWayPartition.UnreachableRouters(List.of(), List.of());
                     case Query.GetLocalFacts _ ->
                         new LocalFacts(
-                                now.since(self.startedAt), version, Long.MAX_VALUE, false, Optional.empty(), List.of());
+                                now.since(self.startedAt),
+                                version,
+                                Long.MAX_VALUE,
+                                false,
+                                self.addressChange,
+                                List.of());
                     case Query.ListLocalAddresses _ -> Set.of(InetAddress.ofLiteral(self.address));
                     case Query.CheckStorage _ -> StorageStatus.HEALTHY;
                     case Query.ListGossipPeers _ -> new ApiReply.Ok<>(Set.of());
