@@ -70,4 +70,5 @@ nav:
   - Contributing:
       - contributing/design.md
       - contributing/trials.md
+      - contributing/races.md
       - contributing/release.md
