@@ -56,8 +56,15 @@ public record Scenario(
         NO_REJOIN,
         /** A container that ignores SIGTERM runs for up to a minute, as with a long {@code stop_grace_period}. */
         SLOW_STOPS,
-        /** The Swarm has autolock enabled, so forcing breaks the node. Only hand-written scenarios use this trait. */
-        AUTOLOCK
+
+        // The following traits occur only in hand-written scenarios.
+        /** The Swarm has autolock enabled, so forcing breaks the node. */
+        AUTOLOCK,
+        /**
+         * A manager that a force has removed forwards to the new leader for a while, its own node's heartbeats too.
+         * When it stops, the leader gives the node up for a second.
+         */
+        REMOVED_MANAGERS_FORWARD
     }
 
     /** A Swarm service that starts with one task on each host in the {@link Bits} set {@code hosts}. */

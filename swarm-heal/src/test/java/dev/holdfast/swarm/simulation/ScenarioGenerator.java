@@ -112,7 +112,7 @@ public final class ScenarioGenerator {
     /** Adds random traits, services with data, operator interventions and faults of Docker itself. */
     private Scenario addComplications(Scenario base) {
         List<Scenario.Trait> traits = Stream.of(Scenario.Trait.values())
-                .filter(trait -> trait != Scenario.Trait.AUTOLOCK)
+                .filter(trait -> trait.compareTo(Scenario.Trait.AUTOLOCK) < 0)
                 // Each trait has a chance of 40%, except for NO_REJOIN with 20%.
                 .filter(trait -> random.nextInt(trait == Scenario.Trait.NO_REJOIN ? 10 : 5) < 2)
                 .toList();

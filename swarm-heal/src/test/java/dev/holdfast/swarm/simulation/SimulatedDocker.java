@@ -117,6 +117,8 @@ final class SimulatedDocker {
     long promotionDueAt;
 
     long evictedAt = Simulation.LONG_AGO;
+    /** When the removed manager stops forwarding. Present until the leader has then given the node up. */
+    OptionalLong forwardsUntil = OptionalLong.empty();
 
     /** When the API starts to return "no leader" errors instead of timing out. */
     long reportsNoLeaderAt;

@@ -95,8 +95,12 @@ final class SimulatedRaft {
         branches.forEach(branch -> updateLeader(branch, now));
         for (SimulatedDocker docker : simulation.daemons) {
             advanceEviction(docker, now);
-            dropReplicaIfRemoved(docker);
-            updateSession(docker);
+            if (docker.forwardsUntil.isPresent()) {
+                advanceForwarding(docker, now);
+            } else {
+                dropReplicaIfRemoved(docker);
+                updateSession(docker);
+            }
         }
         for (RaftBranch branch : branches) {
             if (branch.leader != null) {
@@ -276,6 +280,10 @@ final class SimulatedRaft {
         Optional<RaftBranch> newer = docker.isActiveManager() ? findReachableFork(docker) : Optional.empty();
         if (newer.isEmpty()) {
             docker.evictionDueAt = OptionalLong.empty();
+        } else if (simulation.scenario.has(Scenario.Trait.REMOVED_MANAGERS_FORWARD)) {
+            docker.branch = newer.get();
+            docker.forwardsUntil = OptionalLong.of(now + draw(PROMOTION_DELAY));
+            docker.host.trace("forwards to the new leader");
         } else if (docker.evictionDueAt.isEmpty()) {
             docker.evictionDueAt = OptionalLong.of(now + draw(EVICTION_DELAY));
             docker.promotionDueAt = now + draw(PROMOTION_DELAY);
@@ -291,6 +299,19 @@ final class SimulatedRaft {
                     "is thrown out of its old cluster" + (docker.stuckOutsideRaft ? ", and stays outside Raft" : ""));
             simulation.recordActivity();
         }
+    }
+
+    /** Simulates {@link Scenario.Trait#REMOVED_MANAGERS_FORWARD}. */
+    private void advanceForwarding(SimulatedDocker docker, long now) {
+        simulation.recordActivity();
+        if (now >= docker.forwardsUntil.getAsLong()) {
+            docker.replica = null;
+            docker.evictedAt = now;
+            if (docker.findNodeIn(docker.branch).stream().allMatch(RaftStore.Node::isDown)) {
+                docker.forwardsUntil = OptionalLong.empty();
+            }
+        }
+        docker.hasSession = docker.hasLeader();
     }
 
     /** Returns a branch that descends from the daemon's branch, and whose leader the daemon reaches. */

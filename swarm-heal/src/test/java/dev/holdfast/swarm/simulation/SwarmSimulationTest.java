@@ -85,6 +85,17 @@ class SwarmSimulationTest {
         }
     }
 
+    /** No pause can win the race against a node that is down for a second, so no exemption may excuse it here. */
+    @Test
+    void holdsNodeBackUntilItsRemovedManagerHasStopped() {
+        for (int seed = 1; seed <= (SOAK_RUN ? RACE_SEEDS : 4); seed++) {
+            Scenario scenario = readScenario("removed-manager").withSeed(seed);
+            assertThat(SimulationRunner.violationKinds(scenario, AGENTS))
+                    .as(() -> SimulationRunner.trace(scenario, AGENTS))
+                    .isEmpty();
+        }
+    }
+
     /**
      * The watchdog is a helper process that constrains services to the hosts with their data if the agent dies while
      * it forces a new cluster. The agent dies at a fixed time, which falls within the force only for some seeds.
