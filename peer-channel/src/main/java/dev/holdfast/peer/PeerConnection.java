@@ -10,6 +10,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.codec.LengthFieldPrepender;
@@ -199,9 +200,15 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
         }
         ByteBuf frame = channel.alloc().buffer(Integer.BYTES + length).writeInt(id);
         ByteBufUtil.reserveAndWriteUtf8(frame, body, length);
-        ChannelFuture sent = channel.writeAndFlush(frame);
-        Future<?> timer = startRequestTimer();
-        return sent.addListener(_ -> timer.cancel(false));
+        ChannelPromise sent = channel.newPromise();
+        // One task wakes the loop once. Nearly every write completes at once, and needs no timer.
+        channel.eventLoop().execute(() -> {
+            if (!channel.writeAndFlush(frame, sent).isDone()) {
+                Future<?> timer = startRequestTimer();
+                var _ = sent.addListener(_ -> timer.cancel(false));
+            }
+        });
+        return sent;
     }
 
     /** Starts a timer that disconnects after the request timeout, unless the caller cancels it. */

@@ -250,14 +250,14 @@ final class PeerServer implements AutoCloseable {
                     && !queuedRequests.isEmpty()) {
                 Frame request = queuedRequests.remove();
                 activeRequests++;
-                Thread.startVirtualThread(() -> handleRequest(peer, request));
+                Future<?> timer = startRequestTimer();
+                Thread.startVirtualThread(() -> handleRequest(peer, request, timer));
             }
             // Stop reading while requests are waiting, which bounds the queue.
             channel.config().setAutoRead(queuedRequests.isEmpty());
         }
 
-        private void handleRequest(AuthenticatedPeer peer, Frame request) {
-            Future<?> timer = startRequestTimer();
+        private void handleRequest(AuthenticatedPeer peer, Frame request, Future<?> timer) {
             try {
                 String response = handler.handle(peer.name(), request.body());
                 var _ = send(request.id(), response).addListener(_ -> {

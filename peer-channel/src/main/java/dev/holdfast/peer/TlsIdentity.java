@@ -118,6 +118,9 @@ final class TlsIdentity {
         SSLEngine engine = context.createSSLEngine();
         engine.setUseClientMode(clientMode);
         engine.setEnabledProtocols(new String[] {"TLSv1.3"});
+        // Only the optimizing compiler, which the agent turns off, uses the processor's AES instructions. Without them,
+        // ChaCha20 takes a fifth of the time. RFC 8446, section 9.1 requires the second suite.
+        engine.setEnabledCipherSuites(new String[] {"TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256"});
         engine.setNeedClientAuth(true);
         return engine;
     }

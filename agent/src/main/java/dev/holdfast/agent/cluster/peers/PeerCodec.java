@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -118,9 +119,12 @@ public final class PeerCodec {
     /** A longer heartbeat is decoded each time, which bounds the memory. */
     private static final int MAX_REMEMBERED_CHARS = 8 << 10;
 
-    // A heartbeat has the same text as a request and as a reply.
-    private static final RecentResults<AgentReport, String> ENCODED_REPORTS = new RecentResults<>();
-    private static final RecentResults<String, AgentReport> DECODED_REPORTS = new RecentResults<>();
+    private static final int MAX_REMEMBERED_REPORTS = 64;
+
+    // A calm agent sends the same heartbeat again and again, with the same text as a request and as a reply.
+    // Converting it costs more than sending it.
+    private static final Map<String, AgentReport> DECODED_REPORTS = new ConcurrentHashMap<>();
+    private static volatile Map.@Nullable Entry<AgentReport, String> lastEncoded;
 
     private record Envelope(String type, Object body) {}
 
@@ -194,28 +198,38 @@ public final class PeerCodec {
     }
 
     private static String writeReport(AgentReport report) {
-        return ENCODED_REPORTS
-                .find(report)
-                .orElseGet(() -> ENCODED_REPORTS.remember(report, write(new PeerRequest.Report(report))));
+        Map.Entry<AgentReport, String> last = lastEncoded;
+        String text =
+                last != null && last.getKey().equals(report) ? last.getValue() : write(new PeerRequest.Report(report));
+        // The other peers get this very instance, which compares fastest.
+        lastEncoded = Map.entry(report, text);
+        return text;
     }
 
     /** Decodes and validates a request. */
     public static PeerRequest decodeRequest(String text) throws DecodeException {
-        Optional<AgentReport> known = DECODED_REPORTS.find(text);
-        return known.isPresent() ? new PeerRequest.Report(known.get()) : remember(text, read(text, REQUESTS));
+        AgentReport known = findDecoded(text);
+        return known != null ? new PeerRequest.Report(known) : remember(text, read(text, REQUESTS));
     }
 
     /** Decodes and validates a reply. The result is never a {@link PeerReply.NoAnswer}. */
     public static PeerReply decodeReply(String text) throws DecodeException {
-        Optional<AgentReport> known = DECODED_REPORTS.find(text);
-        return known.isPresent() ? new PeerReply.Report(known.get()) : remember(text, read(text, REPLIES));
+        AgentReport known = findDecoded(text);
+        return known != null ? new PeerReply.Report(known) : remember(text, read(text, REPLIES));
+    }
+
+    private static @Nullable AgentReport findDecoded(String text) {
+        return text.length() <= MAX_REMEMBERED_CHARS ? DECODED_REPORTS.get(text) : null;
     }
 
     private static <T> T remember(String text, T message) {
+        if (DECODED_REPORTS.size() >= MAX_REMEMBERED_REPORTS) {
+            DECODED_REPORTS.clear();
+        }
         if (text.length() <= MAX_REMEMBERED_CHARS) {
             switch (message) {
-                case PeerRequest.Report(AgentReport report) -> DECODED_REPORTS.remember(text, report);
-                case PeerReply.Report(AgentReport report) -> DECODED_REPORTS.remember(text, report);
+                case PeerRequest.Report(AgentReport report) -> DECODED_REPORTS.put(text, report);
+                case PeerReply.Report(AgentReport report) -> DECODED_REPORTS.put(text, report);
                 default -> {}
             }
         }
