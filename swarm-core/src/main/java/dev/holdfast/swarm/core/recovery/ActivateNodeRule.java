@@ -62,7 +62,7 @@ public final class ActivateNodeRule implements Rule {
                         wait.apply(Reason.RECOVERING, awaitsHeal(node, world) ? Timing.STEP : Duration.ZERO),
                         wait.apply(Reason.OLD_TASKS_RUN, oldTasksTimeout(node, workload, world)),
                         wait.apply(Reason.OVERLAY_SPLIT, awaitsRestart(node, world) ? Timing.STEP : Duration.ZERO),
-                        wait.apply(Reason.NODE_ABSENT, heartbeatTimeout(node, world)))
+                        wait.apply(Reason.HEARTBEAT_UNCERTAIN, heartbeatTimeout(node, world)))
                 .filter(each -> world.now().isBefore(each.until()))
                 .findFirst()
                 .map(Plan.class::cast);

@@ -54,8 +54,7 @@ public final class PauseNodeRule implements Rule {
         }
         // On a follower, the silent host may be the leader. A request would then block, and could delay a force.
         // The leader tries even if it has lost its quorum. Swarm has one write under way at a time, so it then can't
-        // log
-        // the node as down, which the next leader would commit just as the node returns.
+        // log the node as down, which the next leader would commit just as the node returns.
         return world.docker().snapshot().orElseThrow().selfIsLeader() && NodeReturn.hasJustFallenSilent(node, world);
     }
 
