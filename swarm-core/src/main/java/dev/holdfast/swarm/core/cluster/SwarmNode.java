@@ -60,6 +60,11 @@ public record SwarmNode(
         return role == NodeRole.MANAGER;
     }
 
+    /** Returns whether the node has the manager role and no seat in Raft, as after another manager's force. */
+    public boolean isOutsideRaft() {
+        return membership() == Membership.MANAGER_OUTSIDE;
+    }
+
     /** Returns whether both entries have the same host name and address, as they do after a host has joined again. */
     public boolean isOnSameHostAs(SwarmNode other) {
         return hostname.isPresent()

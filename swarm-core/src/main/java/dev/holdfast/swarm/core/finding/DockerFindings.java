@@ -132,8 +132,7 @@ final class DockerFindings {
                 quorum.requiredVotes() + " of " + quorum.members() + " are needed, and no more are reachable.",
                 "docker node ls   # bring back an unreachable manager, or add one; aim for three or five");
         // A manager that returns after a force gets its vote back by itself.
-        boolean managerReturns = world.nodes().stream()
-                .anyMatch(node -> node.isReady() && node.membership() == SwarmNode.Membership.MANAGER_OUTSIDE);
+        boolean managerReturns = world.nodes().stream().anyMatch(node -> node.isReady() && node.isOutsideRaft());
         return List.of(managerReturns ? finding.asNote().withRemedy(List.of()) : finding);
     }
 }

@@ -182,6 +182,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                         Reason.OVERLAY_SPLIT,
                         Reason.STARTED_TOO_EARLY,
                         Reason.NODE_ABSENT,
+                        Reason.HEARTBEAT_UNCERTAIN,
                         Reason.TASK_STRANDED,
                         Reason.NAME_LOST)
                 .contains(proposal.reason());

@@ -205,7 +205,7 @@ public enum Reason implements LabelledEnum {
     /** Services need a pin. Adding it is a service update, so it replaces the spec that a rollback restores. */
     KEEP_WITH_DATA("Swarm could start these services without their data; a pin costs their docker service rollback"),
     NODE_ABSENT("that node is away, and at its return Swarm could start new tasks beside the old ones"),
-    /** A held-back node is listed as ready, but may have missed its heartbeats, or may be about to. */
+    /** A node is listed as ready, but may have missed its heartbeats, or may be about to. */
     HEARTBEAT_UNCERTAIN("Swarm may still give that node up, and could then start new tasks beside the old ones"),
     /** A node is drained or paused, and the next step waits until its tasks have stopped. */
     OLD_TASKS_RUN("old tasks may still write on that node, and new ones would share their volumes"),

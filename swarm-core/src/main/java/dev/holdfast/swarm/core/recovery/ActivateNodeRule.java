@@ -11,7 +11,6 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.NodeTimers;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
@@ -79,7 +78,7 @@ public final class ActivateNodeRule implements Rule {
 
     /** Only the node's own agent can restart its Docker. In a container, that agent is away during the restart. */
     private static boolean awaitsRestart(SwarmNode node, World world) {
-        boolean hasAgent = findReport(node, world)
+        boolean hasAgent = NodeReturn.findReport(node, world)
                         .filter(report -> !report.healing().observeOnly())
                         .isPresent()
                 || NodeReturn.findAgent(node, world)
@@ -88,21 +87,9 @@ public final class ActivateNodeRule implements Rule {
         return hasAgent && NodeReturn.awaitingGossip(world).contains(node.id());
     }
 
-    /**
-     * A manager that a force has removed from Raft goes on forwarding to the leader, its own node's heartbeats too.
-     * When it notices the removal and stops, Swarm can give the node up for a second, which is too short for a pause.
-     */
-    private static boolean runsRemovedManager(SwarmNode node, World world) {
-        return node.manager().isEmpty()
-                && (world.isOwnNode(node.id())
-                        || findReport(node, world)
-                                .filter(AgentReport::seesLeader)
-                                .isPresent());
-    }
-
     /** A node that was paused while it was listed as ready may have missed its heartbeats already. */
     private static Duration heartbeatTimeout(SwarmNode node, World world) {
-        if (runsRemovedManager(node, world)) {
+        if (NodeReturn.runsRemovedManager(node, world)) {
             return Timing.STEP;
         }
         NodeTimers timers = world.transientState().nodeTimers();
@@ -112,13 +99,17 @@ public final class ActivateNodeRule implements Rule {
         if (NodeReturn.hasJustFallenSilent(node, world)) {
             return Timing.WRITER_STOP;
         }
+        if (node.isOutsideRaft()) {
+            // Its removed manager may just have stopped.
+            return Timing.STEP;
+        }
         return timers.stateSince(node).isBefore(timers.unchangedSince(node)) ? Timing.HEARTBEAT_TIMEOUT : Duration.ZERO;
     }
 
     /** Returns whether old tasks still run on the node, or its agent has yet to report whether they do. */
     static boolean mayRunOldTasks(SwarmNode node, Workload workload, World world) {
         // An agent lists its tasks only after it has noticed that its old leader is gone, and not while Docker hangs.
-        boolean taskListPending = findReport(node, world)
+        boolean taskListPending = NodeReturn.findReport(node, world)
                 .filter(report -> node.isDrained()
                         && report.containers().runningServices().isEmpty())
                 .filter(report ->
@@ -142,17 +133,11 @@ public final class ActivateNodeRule implements Rule {
         if (world.isOwnNode(node.id())) {
             return world.successfulResult(new Query.ListTaskContainers()).map(TaskContainer::serviceIds);
         }
-        return findReport(node, world)
+        return NodeReturn.findReport(node, world)
                 .map(AgentReport::containers)
                 .flatMap(containers -> containers
                         .runningServices()
                         .or(() -> containers.dataLocations().map(Map::keySet)));
-    }
-
-    private static Optional<AgentReport> findReport(SwarmNode node, World world) {
-        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                .filter(report -> report.isFromNode(node.id()))
-                .findFirst();
     }
 
     /** Returns how long to wait at most for the node's old tasks. */

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.World;
@@ -114,6 +115,25 @@ public final class NodeReturn {
                 .filter(peer ->
                         peer.report().isFromNode(node.id()) || world.peers().isAt(peer.name(), node.hostAddress()))
                 .max(Comparator.comparing(KnownPeers.Peer::reportedAt));
+    }
+
+    /** Returns the current report of another node's agent. */
+    static Optional<AgentReport> findReport(SwarmNode node, World world) {
+        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .filter(report -> report.isFromNode(node.id()))
+                .findFirst();
+    }
+
+    /**
+     * A manager that a force has removed from Raft goes on forwarding to the leader, its own node's heartbeats too.
+     * When it notices the removal and stops, Swarm can give the node up for a second, which is too short for a pause.
+     */
+    static boolean runsRemovedManager(SwarmNode node, World world) {
+        return node.isOutsideRaft()
+                && (world.isOwnNode(node.id())
+                        || findReport(node, world)
+                                .filter(AgentReport::seesLeader)
+                                .isPresent());
     }
 
     /** Returns whether the node's agent has vanished so recently that Swarm may be about to give the node up. */

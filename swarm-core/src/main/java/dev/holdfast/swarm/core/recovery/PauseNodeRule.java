@@ -39,7 +39,9 @@ public final class PauseNodeRule implements Rule {
         }
         return new Plan.Act(
                 new Operation.Pause(nodes.stream().map(SwarmNode::id).toList()),
-                Reason.NODE_ABSENT,
+                nodes.stream().allMatch(node -> node.isReady() && node.isOutsideRaft())
+                        ? Reason.HEARTBEAT_UNCERTAIN
+                        : Reason.NODE_ABSENT,
                 Excerpt.join(", ", nodes.stream().map(SwarmNode::name).toList()));
     }
 
@@ -51,6 +53,9 @@ public final class PauseNodeRule implements Rule {
                     .filter(since ->
                             since.plus(Timing.REGISTRATION).isBefore(world.now().wall()))
                     .isPresent();
+        }
+        if (NodeReturn.runsRemovedManager(node, world)) {
+            return true;
         }
         // On a follower, the silent host may be the leader. A request would then block, and could delay a force.
         // The leader tries even if it has lost its quorum. Swarm has one write under way at a time, so it then can't

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -121,8 +122,24 @@ class NodeReturnTest {
                 .builder
                 .receiveReports(new ManagerReportBuilder(4).leader("m1").build());
 
-        assertThat(comeBack().runSeconds(30).actionLog()).isEqualTo("pause host4");
+        host.putNode(
+                new NodeBuilder(4).role(NodeRole.MANAGER).pausedByHoldfast().build());
+        assertThat(host.runSeconds(30).actionLog()).isEqualTo("pause host4");
         assertThat(agentReports().runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @Test
+    void guardsWriterBesideRemovedManagerUntilItIsInRaftAgain() {
+        host.builder.receiveReports(new ManagerReportBuilder(4).leader("m1").build());
+        host.putNode(new NodeBuilder(4).role(NodeRole.MANAGER).build());
+        assertThat(host.runSeconds(1).actionLog()).isEqualTo("pause host4");
+        assertThat(agentReports("db").runSeconds(40).actionLog()).isEqualTo("pause host4");
+
+        host.putNode(new NodeBuilder(4)
+                .inRaft(Reachability.REACHABLE, false)
+                .pausedByHoldfast()
+                .build());
+        assertThat(host.runSeconds(30).actionLog()).isEqualTo(HELD_AND_RELEASED);
     }
 
     @Test
@@ -216,7 +233,7 @@ class NodeReturnTest {
     @ParameterizedTest
     @CsvSource({"2, false, restart-docker", "2, true, ''", "4, false, ''"})
     void restartsOnceWhileAManagerHoldsItBackAndNoTaskRuns(int sender, boolean taskRuns, String actions) {
-        host.gossipPeers = Set.of("10.0.0.1");
+        host.putNode(NodeBuilder.worker(4)).gossipPeers = Set.of("10.0.0.1");
         host.builder.stub(
                 new Query.ListTaskContainers(),
                 new ApiReply.Ok<>(taskRuns ? List.of(RuleFixtures.localContainer("web", false)) : List.of()));
