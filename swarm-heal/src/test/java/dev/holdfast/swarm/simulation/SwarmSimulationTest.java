@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the production reconciler with all its rules in simulated clusters of 2 to 9 hosts, in virtual time.
@@ -85,11 +86,12 @@ class SwarmSimulationTest {
         }
     }
 
-    /** No pause can win the race against a node that is down for a second, so no exemption may excuse it here. */
-    @Test
-    void holdsNodeBackUntilItsRemovedManagerHasStopped() {
+    /** Random faults on real Docker found two writers in these. An exemption would excuse them, so none is allowed. */
+    @ParameterizedTest
+    @ValueSource(strings = {"removed-manager", "return-without-agent"})
+    void guardsReturnWithoutExemption(String name) {
         for (int seed = 1; seed <= (SOAK_RUN ? RACE_SEEDS : 4); seed++) {
-            Scenario scenario = readScenario("removed-manager").withSeed(seed);
+            Scenario scenario = readScenario(name).withSeed(seed);
             assertThat(SimulationRunner.violationKinds(scenario, AGENTS))
                     .as(() -> SimulationRunner.trace(scenario, AGENTS))
                     .isEmpty();
