@@ -106,6 +106,7 @@ groups:
 
       - alert: HoldfastTrackerDown
         # A host in FAULT is in maintenance, or has a finding that names the tracker.
+        # A tracker with reverse = true is down on a healthy day, so exclude it: holdfast_tracker_up{name!="NAME"}.
         expr: holdfast_tracker_up == 0 unless on (job, instance) holdfast_vrrp_state == 3
         for: 2m
         labels:

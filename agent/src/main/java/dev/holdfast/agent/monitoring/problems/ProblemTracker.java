@@ -59,6 +59,7 @@ public final class ProblemTracker {
     /** When those last changed, or a repair last ran. The first report counts as a change. */
     private Optional<Timestamp> disturbedAt = Optional.empty();
 
+    private Optional<Timestamp> startedAt = Optional.empty();
     private Optional<Timestamp> steppedAt = Optional.empty();
 
     private record HostState(boolean answers, boolean inMaintenance, Optional<SwarmState> docker) {}
@@ -98,6 +99,7 @@ public final class ProblemTracker {
 
     private List<Transition> step(ClusterReport report, Timestamp now) {
         steppedAt = Optional.of(now);
+        startedAt = startedAt.or(() -> steppedAt);
         Presence presence = report.presence();
         trackDisturbances(report, now);
         Map<String, Problem> reported = new LinkedHashMap<>();
@@ -230,13 +232,14 @@ public final class ProblemTracker {
         return gone.isFiring() && gone.isGoneFor(RESOLVE_DELAY, now) ? gone.inStage(Stage.RESOLVED) : gone;
     }
 
-    private static boolean isForgotten(Problem problem, Timestamp now) {
+    private boolean isForgotten(Problem problem, Timestamp now) {
+        // A host that is only away for moments is still on probation, unlike one that this agent had yet to meet.
+        Duration hostProbation = startedAt.equals(Optional.of(problem.since())) ? Duration.ZERO : PROBATION;
         return switch (problem.stage()) {
             case MUTED -> !problem.present();
-            // A host that is only away for moments is still on probation.
             case PENDING ->
                 problem.isGoneFor(
-                        problem.finding().code() == FindingCode.HOST_UNREACHABLE ? PROBATION : RESOLVE_DELAY, now);
+                        problem.finding().code() == FindingCode.HOST_UNREACHABLE ? hostProbation : RESOLVE_DELAY, now);
             case FIRING -> false;
             case RESOLVED -> problem.isGoneFor(LONG_PROBATION, now);
         };

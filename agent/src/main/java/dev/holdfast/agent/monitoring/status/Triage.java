@@ -90,7 +90,7 @@ final class Triage {
     }
 
     private boolean isPlanned(Finding finding) {
-        if (planned.inMaintenance() && concernsOnlyReportingHost(finding.code())) {
+        if (planned.inMaintenance() && isExcusedByMaintenance(finding.code())) {
             return true;
         }
         List<String> silentNodes = Stream.concat(away.stream(), forgotten.stream())
@@ -191,10 +191,10 @@ final class Triage {
     }
 
     /**
-     * Returns whether the code concerns only this host. Cluster-wide problems are still reported during maintenance,
+     * Maintenance excuses what concerns only this host. Cluster-wide problems are still reported during maintenance,
      * because this host may be the only one left.
      */
-    private static boolean concernsOnlyReportingHost(FindingCode code) {
+    private static boolean isExcusedByMaintenance(FindingCode code) {
         return switch (code) {
             // These describe the reporting host's own Docker daemon, network or ports, whatever their scope is.
             case DOCKER_DOWN,
@@ -204,6 +204,8 @@ final class Triage {
                     PORTS_UNREACHABLE,
                     ADDRESS_UNUSABLE,
                     HTTP_CLOSED -> true;
+            // Maintenance often ends with a restart, which this would prevent.
+            case CONFIGURATION_REFUSED -> false;
             // For the rest the scope decides: CLUSTER means that all hosts report one and the same problem.
             default -> code.scope() != FindingCode.Scope.CLUSTER;
         };

@@ -223,8 +223,7 @@ public final class ScriptRunner {
             int self = Libc.geteuid();
             return new User(self, self);
         }
-        return NameService.find(name.get())
-                .orElseThrow(() -> new IOException("this host has no user \"" + name.get() + "\""));
+        return NameService.find(name.get()).orElseThrow(() -> new IOException("its user does not exist on this host"));
     }
 
     /** Prefixes the command with the util-linux tools that set its session, OOM score, file limit and user. */

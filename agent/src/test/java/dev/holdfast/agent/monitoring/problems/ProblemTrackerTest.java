@@ -56,6 +56,19 @@ class ProblemTrackerTest {
     }
 
     @Test
+    void doesNotDateALossBackToTheStartOfTheAgent() {
+        ProblemTracker started = new ProblemTracker();
+        Finding unheard = finding(FindingCode.HOST_UNREACHABLE, "b");
+        started.update(reportWith(unheard), now);
+        started.update(reportWith(), now.plus(Duration.ofSeconds(5)));
+        Timestamp later = now.plus(Duration.ofSeconds(20));
+
+        assertThat(started.update(reportWith(unheard), later).all())
+                .extracting(Problem::since)
+                .containsExactly(later);
+    }
+
+    @Test
     void logsAFlappingProblemOnce() {
         for (int i = 0; i < 5; i++) {
             run(20, CRASH);

@@ -148,4 +148,14 @@ class HostFindingsTest {
                         /* failingTasks= */ List.of()),
                 /* serviceRouters= */ List.of());
     }
+
+    @Test
+    void maintenanceDoesNotExcuseAWrongConfiguration() {
+        Finding wrongFile = new Finding(FindingCode.CONFIGURATION_REFUSED, "file", "It is wrong", List.of());
+        Finding dockerDown = new Finding(FindingCode.DOCKER_DOWN, "a", "Docker is down", List.of());
+        PlannedWork maintenance = new PlannedWork(/* inMaintenance= */ true, List.of(), Set.of());
+
+        assertThat(Triage.ofHost(List.of(wrongFile, dockerDown), maintenance, Optional.empty()))
+                .containsExactly(wrongFile);
+    }
 }

@@ -133,7 +133,7 @@ class ScriptRunnerTest {
     void reportsUnknownUser() throws InterruptedException {
         ScriptResult result = runAs("nobody-of-that-name", ScriptWritePolicy.GROUP, shellCommand("exit 0"));
         assertThat(result.isSuccess()).isFalse();
-        assertThat(result.describe()).contains("no user \"nobody-of-that-name\"");
+        assertThat(result.describe()).contains("its user does not exist on this host");
     }
 
     @Test

@@ -38,7 +38,7 @@ public final class Advice {
                 "journalctl -u holdfast | grep hook   # on that host; then correct or remove the script.";
             case SCRIPT_FORCES_SWARM, SCRIPT_ADDRESSES_KEEPALIVED -> "Correct or remove that script.";
             case ALERTS_FAILING ->
-                "Check that the receiver runs and that its setting is right. Then try it: sudo holdfast alerts test";
+                "Check that the receiver runs and that its setting is right. Then try it with sudo holdfast alerts test.";
             case ALERTS_MISSING ->
                 "Give all hosts a URL with sudo holdfast set alerts URL, or copy alerts.command into the file of each.";
             case HOST_NOT_JOINED ->
