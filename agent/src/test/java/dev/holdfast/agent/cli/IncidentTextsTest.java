@@ -502,6 +502,24 @@ class IncidentTextsTest {
     }
 
     @Test
+    void lostRulesExplainNoCrashOnAnotherHost() throws IOException {
+        var second = cluster.swarm().deploy("shop_web", "cube03").tiedTo("cube03");
+        var mail = cluster.swarm().deploy("mail", "cube01").tiedTo("cube01");
+        start();
+        step("the firewall of cube03 is reloaded, and its task ends", second::loseFirewallChains, 180);
+        step("mail begins to crash on cube01", () -> mail.setCrashing(true), 180);
+        assertThat(cube03.status().problems())
+                .filteredOn(Finding::isError)
+                .extracting(Finding::title)
+                .containsExactly("Docker's firewall rules are gone on cube03", "mail does not run");
+        finish(
+                "two-causes",
+                "Docker's firewall rules are gone on cube03",
+                "shop_web has lost tasks",
+                "mail does not run");
+    }
+
+    @Test
     void newAddressOfTheOnlyManagerComesFirst() throws IOException {
         List.of("cube01", "cube03").forEach(cluster.swarm()::demote);
         cluster.swarm().deploy("mail", "cube01").withData().tiedTo("cube01");

@@ -171,6 +171,7 @@ public final class JsonCodec {
             Optional<String> host,
             boolean remote,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean outage,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> failsOn,
             List<Finding> effects,
             List<String> folded) {
         static Problem of(Finding finding) {
@@ -185,6 +186,7 @@ public final class JsonCodec {
                     finding.host(),
                     finding.remote(),
                     finding.outage(),
+                    finding.failsOn(),
                     finding.effects(),
                     finding.effects().stream()
                             .filter(effect -> !finding.leavesVisible(effect))
@@ -204,6 +206,7 @@ public final class JsonCodec {
                     host,
                     remote,
                     outage,
+                    failsOn,
                     effects);
             return severity.equals(FindingCode.Severity.NOTE.label()) ? finding.asNote() : finding;
         }

@@ -100,6 +100,7 @@ final class SampleReports {
                 Optional.of("cube02"),
                 /* remote= */ true,
                 /* outage= */ false,
+                /* failsOn= */ List.of(),
                 List.of(effect));
     }
 

@@ -30,7 +30,7 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
         OVERLAY,
         /** Whether a published port answers on a node that should serve it. */
         PORT,
-        /** A port refuses connections on all nodes, while its service answers on another. That is no fault. */
+        /** A port refuses connections on all nodes, while its service answers on another or uses UDP. That is no fault. */
         UNUSED_PORT,
         /** Whether the packets to a published port get any reply. If not, the fault is on their way to the task. */
         FORWARDING,

@@ -103,6 +103,10 @@ public record SwarmTask(
                 && error.filter(text -> text.contains(NO_CONTAINER)).isPresent();
     }
 
+    public boolean hasFoundPortAllocated() {
+        return error.filter(text -> text.contains(PORT_ALLOCATED)).isPresent();
+    }
+
     public boolean lacksFirewallChain() {
         return error.filter(NO_CHAIN.asPredicate()).isPresent();
     }

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
  * @param host the host that reported the problem; empty if the problem only shows when hosts are compared
  * @param remote whether the texts were received from another host
  * @param outage whether the subject is a service that serves nobody, which is worse than its other faults
+ * @param failsOn the hosts on which that service fails by itself; empty if the fault may lie on any host
  * @param effects the findings that this problem causes; see {@link RootCauses}
  */
 public record Finding(
@@ -30,6 +31,7 @@ public record Finding(
         Optional<String> host,
         boolean remote,
         boolean outage,
+        List<String> failsOn,
         List<Finding> effects) {
     /** The subject of a finding about the whole Swarm. */
     public static final String SWARM = "swarm";
@@ -45,6 +47,7 @@ public record Finding(
                 Optional.empty(),
                 false,
                 false,
+                List.of(),
                 List.of());
     }
 
@@ -59,6 +62,7 @@ public record Finding(
                 Optional.empty(),
                 false,
                 false,
+                List.of(),
                 List.of());
     }
 
@@ -113,7 +117,7 @@ public record Finding(
     /** Returns a copy that is attributed to the local host, which has the given name. */
     public Finding asLocal(String hostName) {
         return new Finding(
-                code, severity, subject, title, detail, remedy, Optional.of(hostName), false, outage, effects);
+                code, severity, subject, title, detail, remedy, Optional.of(hostName), false, outage, failsOn, effects);
     }
 
     /**
@@ -123,28 +127,44 @@ public record Finding(
     public Finding asRemote(String hostName) {
         List<String> safeRemedy = remedy.isEmpty() ? List.of() : List.of(Advice.remedy(code, hostName));
         return new Finding(
-                code, severity, subject, title, detail, safeRemedy, Optional.of(hostName), true, outage, List.of());
+                code,
+                severity,
+                subject,
+                title,
+                detail,
+                safeRemedy,
+                Optional.of(hostName),
+                true,
+                outage,
+                failsOn,
+                List.of());
     }
 
     /** Returns a copy that is shown, but raises no alarm. */
     public Finding asNote() {
-        return new Finding(code, Severity.NOTE, subject, title, detail, remedy, host, remote, outage, effects);
+        return new Finding(code, Severity.NOTE, subject, title, detail, remedy, host, remote, outage, failsOn, effects);
     }
 
     public Finding withOutage(boolean servesNobody) {
-        return new Finding(code, severity, subject, title, detail, remedy, host, remote, servesNobody, effects);
+        return new Finding(
+                code, severity, subject, title, detail, remedy, host, remote, servesNobody, failsOn, effects);
+    }
+
+    Finding failingOn(List<String> hosts) {
+        return new Finding(code, severity, subject, title, detail, remedy, host, remote, outage, hosts, effects);
     }
 
     public Finding reworded(String newSubject, String newTitle, Optional<String> newDetail) {
-        return new Finding(code, severity, newSubject, newTitle, newDetail, remedy, host, remote, outage, effects);
+        return new Finding(
+                code, severity, newSubject, newTitle, newDetail, remedy, host, remote, outage, failsOn, effects);
     }
 
     public Finding withRemedy(List<String> newRemedy) {
-        return new Finding(code, severity, subject, title, detail, newRemedy, host, remote, outage, effects);
+        return new Finding(code, severity, subject, title, detail, newRemedy, host, remote, outage, failsOn, effects);
     }
 
     Finding withEffects(List<Finding> newEffects) {
         return new Finding(
-                code, severity, subject, title, detail, remedy, host, remote, outage, List.copyOf(newEffects));
+                code, severity, subject, title, detail, remedy, host, remote, outage, failsOn, List.copyOf(newEffects));
     }
 }

@@ -107,7 +107,7 @@ public enum FindingCode implements LabelledEnum {
     SUBNET_OVERLAP(Severity.ERROR),
     /** A service runs, but clients don't reach it by its port or its name. */
     SERVICE_UNREACHED(Severity.ERROR),
-    /** A published port refuses connections on all hosts, while its service answers on another. */
+    /** A published port refuses connections on all hosts, while its service answers on another or uses UDP. */
     PORT_UNUSED(Severity.NOTE),
     /** A service lacks tasks. */
     SERVICES_DEGRADED(Severity.ERROR),

@@ -66,7 +66,11 @@ public final class RootCauses {
         /** Both findings have the same subject. */
         SAME_SUBJECT,
         /** The same host reported both findings. */
-        SAME_HOST
+        SAME_HOST,
+        /** The effect is about a service that fails only on hosts with such a cause. */
+        ON_FAULTY_HOSTS,
+        /** The effect is tied to no host, as with a port in the mesh. */
+        UNLOCATED
     }
 
     /**
@@ -79,7 +83,7 @@ public final class RootCauses {
             this(causes, match, Set.of(effects));
         }
 
-        boolean explains(Finding cause, Finding effect) {
+        boolean explains(Finding cause, Finding effect, List<Finding> all) {
             // Severities are declared from the most severe to the least.
             boolean effectIsMoreSevere = cause.severity().compareTo(effect.severity()) > 0;
             if (!causes.contains(cause.code()) || effectIsMoreSevere) {
@@ -92,6 +96,14 @@ public final class RootCauses {
                 case ON_WHOLE_SWARM -> effect.subject().equals(Finding.SWARM);
                 case SAME_SUBJECT -> cause.subject().equals(effect.subject());
                 case SAME_HOST -> cause.host().equals(effect.host());
+                case ON_FAULTY_HOSTS ->
+                    effect.failsOn().contains(cause.subject())
+                            && all.stream()
+                                    .filter(other -> causes.contains(other.code()))
+                                    .map(Finding::subject)
+                                    .toList()
+                                    .containsAll(effect.failsOn());
+                case UNLOCATED -> effect.failsOn().isEmpty();
             };
         }
     }
@@ -146,11 +158,15 @@ public final class RootCauses {
             new Link(Set.of(SUBNET_OVERLAP), Match.ALWAYS, SERVICE_UNREACHED, NETWORK_BROKEN, PORTS_UNREACHABLE),
             new Link(
                     Set.of(DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST),
-                    Match.ALWAYS,
+                    Match.UNLOCATED,
                     SERVICE_UNREACHED,
                     PORTS_UNREACHABLE),
-            new Link(Set.of(NETWORK_BROKEN), Match.ALWAYS, SERVICE_UNREACHED, REPAIR_REFUSED),
-            new Link(Set.of(DOCKER_RULES_MISSING), Match.ALWAYS, SERVICES_DEGRADED),
+            new Link(Set.of(NETWORK_BROKEN), Match.UNLOCATED, SERVICE_UNREACHED, REPAIR_REFUSED),
+            new Link(
+                    Set.of(DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST, NETWORK_BROKEN),
+                    Match.ON_FAULTY_HOSTS,
+                    SERVICE_UNREACHED),
+            new Link(Set.of(DOCKER_RULES_MISSING), Match.ON_FAULTY_HOSTS, SERVICES_DEGRADED),
             new Link(Set.of(SERVICES_DEGRADED), Match.SAME_SUBJECT, SERVICE_UNREACHED),
             new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, REPAIR_REFUSED),
             // Addresses.
@@ -267,7 +283,7 @@ public final class RootCauses {
     private static Stream<Finding> possibleCauses(Finding effect, List<Finding> findings) {
         Stream<Finding> linked = LINKS.stream()
                 .filter(link -> link.effects().contains(effect.code()))
-                .flatMap(link -> findings.stream().filter(cause -> link.explains(cause, effect)));
+                .flatMap(link -> findings.stream().filter(cause -> link.explains(cause, effect, findings)));
         Stream<Finding> earlierDuplicates = findings.stream()
                 .takeWhile(other -> !other.equals(effect))
                 .filter(other -> isSameFailure(other, effect));

@@ -3,11 +3,13 @@ package dev.holdfast.swarm.core.finding;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.recovery.NodeReturn;
 import dev.holdfast.swarm.core.services.PortCheck;
 import dev.holdfast.swarm.core.services.ServiceHealth;
+import dev.holdfast.swarm.core.services.TaskCheck;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
@@ -93,6 +95,7 @@ public final class ServiceFindings {
                                 + "   # if that is intended; with its mode, as you published it");
             case SERVICE_UNREACHED ->
                 unreached(name, faults, detail, world)
+                        .failingOn(usesMesh(name, world) ? List.of() : hostsOf(faults, world))
                         .withOutage(
                                 faults.stream().anyMatch(fault -> fault.nodeId().isPresent())
                                         && !PortCheck.answersAnywhere(name, world));
@@ -109,19 +112,15 @@ public final class ServiceFindings {
                                         name,
                                         name + (hasRunningTask(name, world) ? " has lost tasks" : " does not run"),
                                         detail,
-                                        remedyForMissingTasks(name, faults, world))
+                                        remedyForMissingTasks(name, world))
+                                .failingOn(namesOf(failedTasks(name, world).map(SwarmTask::nodeId), world))
                                 .withOutage(!hasRunningTask(name, world));
         };
     }
 
     /** The subject may also be a container that belongs to no service. */
     private static Finding unreached(String name, List<CheckResult> faults, String detail, World world) {
-        List<String> hosts = faults.stream()
-                .flatMap(fault -> fault.nodeId().flatMap(world::node).stream())
-                .map(SwarmNode::name)
-                .distinct()
-                .sorted()
-                .toList();
+        List<String> hosts = hostsOf(faults, world);
         boolean everywhere = hosts.size() > 1
                 && hosts.size()
                         == world.nodes().stream().filter(SwarmNode::isReady).count();
@@ -142,23 +141,52 @@ public final class ServiceFindings {
                 sudo systemctl restart docker   # there, if its firewall was reloaded""");
     }
 
-    private static String remedyForMissingTasks(String name, List<CheckResult> faults, World world) {
+    private static List<String> hostsOf(List<CheckResult> faults, World world) {
+        return namesOf(faults.stream().map(CheckResult::nodeId), world);
+    }
+
+    private static List<String> namesOf(Stream<Optional<String>> nodeIds, World world) {
+        return nodeIds.flatMap(id -> id.flatMap(world::node).stream())
+                .map(SwarmNode::name)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private static Stream<SwarmService> servicesNamed(String name, World world) {
+        return world.workload().stream()
+                .flatMap(workload -> workload.services().stream())
+                .filter(service -> service.name().equals(name));
+    }
+
+    private static List<SwarmTask> tasksOf(SwarmService service, World world) {
+        return SwarmTask.byService(world.workload().orElseThrow().tasks()).apply(service);
+    }
+
+    private static boolean usesMesh(String name, World world) {
+        return servicesNamed(name, world)
+                .flatMap(service -> service.ports().stream())
+                .anyMatch(SwarmService.PublishedPort::ingress);
+    }
+
+    private static Stream<SwarmTask> failedTasks(String name, World world) {
+        return servicesNamed(name, world).flatMap(service -> TaskCheck.findOpenFailures(tasksOf(service, world)));
+    }
+
+    private static String remedyForMissingTasks(String name, World world) {
         if (isStranded(name, world)) {
             return "docker service update --force " + name;
         }
         String show = "docker service ps --no-trunc " + name;
         // A daemon that was killed while a task started keeps that task's ports allocated until its next restart.
-        return faults.stream().anyMatch(fault -> fault.text().contains(SwarmTask.PORT_ALLOCATED))
+        return failedTasks(name, world).anyMatch(SwarmTask::hasFoundPortAllocated)
                 ? show + "\nsudo systemctl restart docker   # where it fails, if docker ps shows nothing with that port"
                 : show;
     }
 
     private static boolean isStranded(String name, World world) {
-        return world.workload().stream()
-                .anyMatch(workload -> workload.services().stream()
-                        .filter(service -> service.name().equals(name))
-                        .anyMatch(service -> NodeReturn.isStranded(
-                                service, SwarmTask.byService(workload.tasks()).apply(service), world)));
+        return servicesNamed(name, world)
+                .anyMatch(service -> NodeReturn.isStranded(service, tasksOf(service, world), world));
     }
 
     private static boolean hasRunningTask(String name, World world) {

@@ -93,16 +93,26 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
                         && check.outcome(world).filter(PortOutcome::answers).isPresent())
                 .map(PortCheck::port)
                 .collect(Collectors.toSet());
-        boolean mayAnswerSoon = inUse.isEmpty()
-                && checks.stream().anyMatch(check -> check.judge(world).state() == State.NOT_KNOWN_YET);
+        // Nothing shows whether a UDP port is served.
+        boolean mayServe = !inUse.isEmpty() || checks.stream().anyMatch(check -> !check.isTcp());
+        Map<PublishedPort, Boolean> diedEverywhere = checks.stream()
+                .collect(Collectors.toMap(PortCheck::port, check -> check.hasDied(world), Boolean::logicalAnd));
+        boolean mayAnswerSoon =
+                checks.stream().anyMatch(check -> check.judge(world).state() == State.NOT_KNOWN_YET);
         return checks.stream().map(check -> {
-            boolean unused = check.canBeProbed() && !inUse.contains(check.port()) && check.keepsRefusing(world);
-            if (unused && !inUse.isEmpty()) {
+            boolean unused = check.canBeProbed()
+                    && !inUse.contains(check.port())
+                    && !diedEverywhere.getOrDefault(check.port(), false)
+                    && check.keepsRefusing(world);
+            if (unused && mayServe) {
                 return CheckResult.ofService(
                         Kind.UNUSED_PORT,
                         check.service(),
                         true,
-                        "port " + check.port().port() + " refuses connections, while another port answers");
+                        "port " + check.port().port()
+                                + (inUse.isEmpty()
+                                        ? " refuses TCP connections, and UDP is not tested"
+                                        : " refuses connections, while another port answers"));
             }
             return unused && mayAnswerSoon ? check.unsteady() : check.judge(world);
         });
@@ -110,6 +120,22 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
 
     private Optional<PortOutcome> outcome(World world) {
         return Optional.ofNullable(world.measurements().ports().get(endpoint));
+    }
+
+    private boolean isTcp() {
+        return port.protocol().equals("tcp");
+    }
+
+    /** Returns whether the port has answered while the same tasks ran, and fails now. */
+    private boolean hasDied(World world) {
+        return world.measurements()
+                .failuresOf(endpoint)
+                .filter(run -> run.wasOpen() && !beganWithStart(run))
+                .isPresent();
+    }
+
+    private boolean beganWithStart(PortFailures run) {
+        return run.first().wall().isBefore(newestStart.plus(START_MARGIN));
     }
 
     private boolean keepsRefusing(World world) {
@@ -132,7 +158,7 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
     }
 
     private Optional<CheckResult> resultIfSkipped() {
-        if (!port.protocol().equals("tcp")) {
+        if (!isTcp()) {
             return Optional.of(CheckResult.notChecked(
                     Kind.PORT,
                     "port " + port.port() + "/" + port.protocol() + " of " + service
@@ -166,8 +192,7 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
         }
         // A program that is still starting refuses connections, but it does not make them vanish.
         boolean vanishes = failures.isDown() && outcome == PortOutcome.SILENT;
-        boolean beganWithStart = failures.first().wall().isBefore(newestStart.plus(START_MARGIN));
-        Duration grace = beganWithStart && !vanishes ? START_TIMEOUT : PortFailures.DOWN_AFTER;
+        Duration grace = beganWithStart(failures) && !vanishes ? START_TIMEOUT : PortFailures.DOWN_AFTER;
         Timestamp nodesChanged =
                 world.transientState().stableSince().readyNodes().unchangedSince();
         boolean started = newestStart.until(world.now().wall()).abs().compareTo(grace) >= 0

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Checks for {@link ServiceHealth} whether each service runs its desired number of tasks, and explains a
@@ -83,6 +84,16 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
                 .map(node -> CheckResult.ofNode(
                         Kind.RULES, node, false, "a task can't start, because iptables lacks Docker's chain"))
                 .toList();
+    }
+
+    /** Returns the latest failure of each of a service's slots, unless a task has run there since. */
+    public static Stream<SwarmTask> findOpenFailures(List<SwarmTask> tasks) {
+        var slotOf = SwarmTask.bySlot(tasks);
+        return newestPerSlot(tasks.stream()
+                        .filter(task -> task.hasFailedSince(Instant.MIN))
+                        .toList())
+                .stream()
+                .filter(task -> !hasRunSince(task, slotOf.apply(task)));
     }
 
     /** The scheduler's error would mislead while a task only waits for the end of a node's return. */
@@ -348,14 +359,20 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
      * of Docker replaces the waiting task without running it, until Swarm's short history has no run left.
      */
     private boolean isBetweenRuns(SwarmTask next, List<SwarmTask> slot, SwarmService service) {
-        return next.state() == TaskState.WAITING
+        // A shorter restart delay shows only in that it outlasts a start.
+        boolean waits = next.state() == TaskState.WAITING
+                || (next.desiredState() == TaskState.READY
+                        && !isStarting(next)
+                        && service.ports().isEmpty());
+        return waits
                 && slot.stream()
                         .filter(task -> task.state() == TaskState.COMPLETE
                                 || stoppedByHealing.contains(task)
                                 || (task.hasFailedSince(Instant.EPOCH) && !task.hasLostContainer()))
                         .max(Comparator.comparing(SwarmTask::timestamp))
                         .map(this::hasCompleted)
-                        .orElse(service.ports().isEmpty());
+                        .orElse(next.state() == TaskState.WAITING
+                                && service.ports().isEmpty());
     }
 
     /** Returns the age of the task's error as a text to append. The text is empty for a fresh error. */

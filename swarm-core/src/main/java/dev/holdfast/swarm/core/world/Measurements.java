@@ -141,7 +141,7 @@ public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortF
                 runs.put(
                         port,
                         run == null
-                                ? PortFailures.begin(outcome, succeeded, now)
+                                ? PortFailures.begin(outcome, succeeded, ports.get(port) == PortOutcome.OPEN, now)
                                 : run.with(outcome, succeeded, now.since(at), now));
             }
         });

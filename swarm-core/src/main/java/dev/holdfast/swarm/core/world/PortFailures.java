@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
  * @param failing the time for which the port has failed during this run
  * @param closedSince since when no connection has succeeded; empty if the latest probe got an answer
  * @param unaffected the agents whose probes have all succeeded during this run
+ * @param wasOpen whether the probe before this run succeeded
  */
 public record PortFailures(
         PortOutcome outcome,
@@ -24,7 +25,8 @@ public record PortFailures(
         Timestamp last,
         Duration failing,
         Optional<Timestamp> closedSince,
-        Set<String> unaffected) {
+        Set<String> unaffected,
+        boolean wasOpen) {
 
     /** A port is down after this long without an answer. Swarm notices a lost task or node in less time. */
     public static final Duration DOWN_AFTER = Duration.ofSeconds(20);
@@ -34,9 +36,9 @@ public record PortFailures(
     /** Failures matter if they take one part of the time in this many. Wi-Fi loses a packet now and then. */
     private static final int TOLERATED_ONE_IN = 5;
 
-    static PortFailures begin(PortOutcome outcome, Set<String> succeeded, Timestamp now) {
+    static PortFailures begin(PortOutcome outcome, Set<String> succeeded, boolean wasOpen, Timestamp now) {
         return new PortFailures(
-                outcome, now, now, Duration.ZERO, Optional.of(now).filter(_ -> !outcome.answers()), succeeded);
+                outcome, now, now, Duration.ZERO, Optional.of(now).filter(_ -> !outcome.answers()), succeeded, wasOpen);
     }
 
     /** Adds the latest outcome. The previous one has held for the time {@code elapsed}. */
@@ -47,7 +49,8 @@ public record PortFailures(
                 latest == PortOutcome.OPEN ? last : now,
                 outcome == PortOutcome.OPEN ? failing : failing.plus(elapsed),
                 Optional.of(closedSince.orElse(now)).filter(_ -> !latest.answers()),
-                unaffected.stream().filter(succeeded::contains).collect(Collectors.toSet()));
+                unaffected.stream().filter(succeeded::contains).collect(Collectors.toSet()),
+                wasOpen);
     }
 
     boolean isOver(Optional<PortOutcome> latest, Timestamp now) {

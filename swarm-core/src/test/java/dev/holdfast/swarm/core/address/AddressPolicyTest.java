@@ -938,6 +938,49 @@ class AddressPolicyTest {
         }
 
         @Test
+        void reportsPortThatDiesBesideALivingOne() {
+            deploy(
+                    List.of(inHostMode("web", 1, 80, 443).build()),
+                    webTaskOn("m2").build());
+            runSeconds(STEADY_STATE_SECONDS);
+            b.openPorts = Set.of(443);
+
+            runSeconds(STEADY_STATE_SECONDS);
+            assertThat(codes()).contains(FindingCode.SERVICE_UNREACHED).doesNotContain(FindingCode.PORT_UNUSED);
+        }
+
+        @Test
+        void onlyNotesUnusedTcpPortOfUdpService() {
+            nodes.forEach(node -> node.openPorts = NO_PORTS);
+            List<PublishedPort> ports =
+                    List.of(new PublishedPort("tcp", 443, true), new PublishedPort("udp", 443, true));
+            deploy(
+                    List.of(new ServiceBuilder("web").ports(ports).build()),
+                    webTaskOn("m2").build());
+
+            runSeconds(3 * STEADY_STATE_SECONDS);
+            assertThat(codes()).containsExactly(FindingCode.PORT_UNUSED);
+        }
+
+        @ParameterizedTest
+        @CsvSource({"m1, 1", "m3, 2"})
+        void lostRulesExplainOnlyPortsOnTheirHost(String node, int causes) {
+            SwarmService web = new ServiceBuilder("web")
+                    .ports(List.of(new PublishedPort("tcp", 80, true)))
+                    .build();
+            deploy(
+                    List.of(web, inHostMode("api", 1, 443).build()),
+                    webTaskOn("m2").build(),
+                    new TaskBuilder("api", "api").nodeId(node).build());
+            nodes.forEach(each -> each.openPorts = Set.of(80));
+            a.rulesGone = true;
+
+            runSeconds(3 * STEADY_STATE_SECONDS);
+            assertThat(codes()).contains(FindingCode.SERVICE_UNREACHED);
+            assertThat(findings()).filteredOn(text -> text.startsWith("error")).hasSize(causes);
+        }
+
+        @Test
         void movesNothingIfAllHostsHaveLostTheirRules() {
             nodes.forEach(node -> node.rulesGone = true);
 

@@ -146,6 +146,13 @@ class TaskCheckTest {
     }
 
     @Test
+    void acceptsPeriodicTaskWithDelayOfUnderAMinute() {
+        addTask(READY, READY, secondsAgo(35));
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(36));
+        assertThat(checkWithReplicas(1)).containsExactly("good: web 0/1, waits for its next run");
+    }
+
+    @Test
     void omitsErrorOnceLaterTaskHasRun() {
         addTask(SHUTDOWN, FAILED, secondsAgo(400), "No such container");
         addTask(SHUTDOWN, RUNNING, secondsAgo(390));
