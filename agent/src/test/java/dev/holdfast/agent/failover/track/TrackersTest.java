@@ -153,7 +153,7 @@ class TrackersTest {
                 .build();
         trackers.apply(config(ofUnknownUser, unweighted("s")));
         awaitState("s", RiseFall.State.DOWN);
-        assertThat(firstTrackerDetail("VI_1")).contains("no user \"nobody-of-that-name\"");
+        assertThat(firstTrackerDetail("VI_1")).contains("its user does not exist on this host");
     }
 
     @Test
