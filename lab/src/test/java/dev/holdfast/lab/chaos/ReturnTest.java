@@ -10,6 +10,7 @@ import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.shop.FailoverTool;
 import java.time.Instant;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hosts return after Swarm has given them up, in the shop of the chaos soak. */
@@ -42,6 +43,24 @@ class ReturnTest {
         worker.host().link().restore();
         awaitMessage(cluster, true, "Two tasks of shop_collector have shared a volume");
         assertThat(judge.findHarm(Instant.EPOCH)).isNotEmpty();
+    }
+
+    @Test
+    @Tag("soak")
+    void startsNoTaskBesideOneThatSwarmHasEvicted(Lab lab) {
+        ChaosCluster cluster = new ChaosCluster(lab, FailoverTool.HOLDFAST);
+        Judge judge = new Judge(cluster);
+        Dockerd manager = cluster.engine("h1");
+        manager.docker("service", "update", "--detach", "--constraint-add=node.labels.evict!=yes", "shop_postgres");
+        judge.awaitHealthy();
+
+        manager.docker("kill", "--signal=STOP", manager.docker("ps", "--quiet", "--filter=name=postgres"));
+        manager.docker("node", "update", "--label-add=evict=yes", "h1");
+        new Nemesis(cluster, judge).run(Step.parse("wait 2"));
+        manager.docker("node", "update", "--label-rm=evict", "h1");
+
+        judge.awaitHealthy();
+        assertThat(judge.findHarm(Instant.EPOCH)).isEmpty();
     }
 
     /** Depending on what else is due, the sentence is the title or a line of the text. */

@@ -24,6 +24,7 @@ final class TaskErrors {
             "max replicas per node",
             "(port|address) already in use",
             SwarmTask.PORT_ALLOCATED,
+            SwarmTask.EVICTED,
             "invalid mount config",
             "failed to mount",
             "network sandbox join failed",

@@ -37,6 +37,9 @@ public record SwarmTask(
     /** Docker's error message for a host-mode port that it has given to another container. */
     public static final String PORT_ALLOCATED = "port is already allocated";
 
+    /** The leader's error message for a task that it has evicted. It counts the task as ended while it still stops. */
+    public static final String EVICTED = "assigned node no longer meets constraints";
+
     /** Matches what the versions of iptables say when Docker adds a rule to a chain that a firewall has deleted. */
     public static final Pattern NO_CHAIN =
             Pattern.compile("No chain/target/match|Chain 'DOCKER[A-Z-]{0,20}' does not exist");
@@ -101,6 +104,11 @@ public record SwarmTask(
     public boolean hasLostContainer() {
         return state == TaskState.FAILED
                 && error.filter(text -> text.contains(NO_CONTAINER)).isPresent();
+    }
+
+    public boolean isEvicted() {
+        return state == TaskState.REJECTED
+                && error.filter(text -> text.contains(EVICTED)).isPresent();
     }
 
     public boolean hasFoundPortAllocated() {

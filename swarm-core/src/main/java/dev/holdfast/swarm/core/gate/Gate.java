@@ -183,6 +183,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                         Reason.STARTED_TOO_EARLY,
                         Reason.NODE_ABSENT,
                         Reason.HEARTBEAT_UNCERTAIN,
+                        Reason.TASK_EVICTED,
                         Reason.TASK_STRANDED,
                         Reason.NAME_LOST)
                 .contains(proposal.reason());

@@ -207,6 +207,8 @@ public enum Reason implements LabelledEnum {
     NODE_ABSENT("that node is away, and at its return Swarm could start new tasks beside the old ones"),
     /** A node is listed as ready, but may have missed its heartbeats, or may be about to. */
     HEARTBEAT_UNCERTAIN("Swarm may still give that node up, and could then start new tasks beside the old ones"),
+    /** A node has ceased to meet a task's constraints, perhaps only for a moment. */
+    TASK_EVICTED("Swarm has evicted a task that still runs on that node, and could start a new one beside it"),
     /** A node is drained or paused, and the next step waits until its tasks have stopped. */
     OLD_TASKS_RUN("old tasks may still write on that node, and new ones would share their volumes"),
     /** The wait for a node's old tasks is over, so the node is made active again. */

@@ -3,9 +3,7 @@ package dev.holdfast.swarm.core.recovery;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
-import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -21,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -120,7 +117,8 @@ public final class ActivateNodeRule implements Rule {
 
     private static Set<String> findOldServices(SwarmNode node, Workload workload, World world) {
         // Only the node's agent knows the tasks of an overruled leader, and those that Swarm has forgotten after a day.
-        Set<String> serviceIds = new HashSet<>(findLocalServices(node, world).orElse(Set.of()));
+        Set<String> serviceIds =
+                new HashSet<>(NodeReturn.findLocalServices(node, world).orElse(Set.of()));
         NodeReturn.keptTasks(node, workload).map(SwarmTask::serviceId).forEach(serviceIds::remove);
         workload.tasks().stream()
                 .filter(task -> task.isOn(node.id()) && task.mayRun() && (node.isDrained() || !task.isWanted()))
@@ -128,21 +126,9 @@ public final class ActivateNodeRule implements Rule {
         return serviceIds;
     }
 
-    /** Returns the services with a container on the node, at least those with data, if its agent has listed them. */
-    private static Optional<Set<String>> findLocalServices(SwarmNode node, World world) {
-        if (world.isOwnNode(node.id())) {
-            return world.successfulResult(new Query.ListTaskContainers()).map(TaskContainer::serviceIds);
-        }
-        return NodeReturn.findReport(node, world)
-                .map(AgentReport::containers)
-                .flatMap(containers -> containers
-                        .runningServices()
-                        .or(() -> containers.dataLocations().map(Map::keySet)));
-    }
-
     /** Returns how long to wait at most for the node's old tasks. */
     private static Duration oldTasksTimeout(SwarmNode node, Workload workload, World world) {
-        Optional<Set<String>> local = findLocalServices(node, world);
+        Optional<Set<String>> local = NodeReturn.findLocalServices(node, world);
         if (!mayRunOldTasks(node, workload, world)) {
             boolean forgotten = !node.isDrained() && workload.tasks().stream().noneMatch(task -> task.isOn(node.id()));
             boolean reportIsDue = node.isDrained()

@@ -4,15 +4,18 @@ import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -122,6 +125,18 @@ public final class NodeReturn {
         return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .filter(report -> report.isFromNode(node.id()))
                 .findFirst();
+    }
+
+    /** Returns the services with a container on the node, at least those with data, if its agent has listed them. */
+    static Optional<Set<String>> findLocalServices(SwarmNode node, World world) {
+        if (world.isOwnNode(node.id())) {
+            return world.successfulResult(new Query.ListTaskContainers()).map(TaskContainer::serviceIds);
+        }
+        return findReport(node, world)
+                .map(AgentReport::containers)
+                .flatMap(containers -> containers
+                        .runningServices()
+                        .or(() -> containers.dataLocations().map(Map::keySet)));
     }
 
     /**

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -30,19 +31,52 @@ public final class PauseNodeRule implements Rule {
     @Override
     public Plan decide(World world) {
         List<SwarmNode> nodes = world.nodes().stream()
-                .filter(node ->
-                        node.state() == NodeState.DOWN || (mayBeGivenUp(node, world) && hasTiedData(node, world)))
-                .filter(node -> isUnguarded(node, world))
+                .filter(node -> findReason(node, world).isPresent())
                 .toList();
         if (nodes.isEmpty()) {
             return Plan.nothingToDo();
         }
         return new Plan.Act(
                 new Operation.Pause(nodes.stream().map(SwarmNode::id).toList()),
-                nodes.stream().allMatch(node -> node.isReady() && node.isOutsideRaft())
-                        ? Reason.HEARTBEAT_UNCERTAIN
-                        : Reason.NODE_ABSENT,
+                findReason(nodes.getFirst(), world).orElseThrow(),
                 Excerpt.join(", ", nodes.stream().map(SwarmNode::name).toList()));
+    }
+
+    private static Optional<Reason> findReason(SwarmNode node, World world) {
+        if (!node.isActive() || node.isCordoned()) {
+            return Optional.empty();
+        }
+        if (node.state() == NodeState.DOWN) {
+            return Optional.of(Reason.NODE_ABSENT).filter(_ -> isUnguarded(node, world));
+        }
+        if (mayBeGivenUp(node, world) && hasTiedData(node, world)) {
+            return Optional.of(Reason.NODE_ABSENT);
+        }
+        if (node.isReady() && NodeReturn.runsRemovedManager(node, world) && hasTiedData(node, world)) {
+            return Optional.of(Reason.HEARTBEAT_UNCERTAIN);
+        }
+        return Optional.of(Reason.TASK_EVICTED).filter(_ -> runsEvictedWriter(node, world));
+    }
+
+    /**
+     * Swarm does not wait for the end of an evicted task either. A node fails its constraints for some seconds if a label is
+     * removed and added again, or if a new leader takes a twice-forwarded session for the forwarder's own, and renames its node.
+     */
+    private static boolean runsEvictedWriter(SwarmNode node, World world) {
+        Instant earliest = world.now().wall().minus(Timing.WRITER_STOP);
+        return world.workload().stream()
+                .anyMatch(workload -> workload.tasks().stream()
+                        .filter(task -> task.isEvicted() && task.isOn(node.id()) && task.hasFailedSince(earliest))
+                        .map(SwarmTask::serviceId)
+                        .filter(id -> NodeReturn.findLocalServices(node, world)
+                                .orElse(Set.of())
+                                .contains(id))
+                        .filter(id -> workload.tasks().stream()
+                                .noneMatch(
+                                        task -> task.serviceId().equals(id) && task.isOn(node.id()) && task.mayRun()))
+                        .anyMatch(id -> world.persistentState().taskMap().services().stream()
+                                .map(TaskMap.Service::spec)
+                                .anyMatch(spec -> spec.id().equals(id) && spec.localData())));
     }
 
     private static boolean mayBeGivenUp(SwarmNode node, World world) {
@@ -54,9 +88,7 @@ public final class PauseNodeRule implements Rule {
                             since.plus(Timing.REGISTRATION).isBefore(world.now().wall()))
                     .isPresent();
         }
-        if (NodeReturn.runsRemovedManager(node, world)) {
-            return true;
-        }
+
         // On a follower, the silent host may be the leader. A request would then block, and could delay a force.
         // The leader tries even if it has lost its quorum. Swarm has one write under way at a time, so it then can't
         // log the node as down, which the next leader would commit just as the node returns.

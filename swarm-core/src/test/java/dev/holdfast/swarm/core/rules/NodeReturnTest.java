@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -140,6 +141,24 @@ class NodeReturnTest {
                 .pausedByHoldfast()
                 .build());
         assertThat(host.runSeconds(30).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, pause host4, pause host4; activate host4", "false, '', ''"})
+    void holdsNodeBackWhileAnEvictedWriterStops(boolean localData, String whileItRuns, String afterwards) {
+        deploy(localData ? database() : new ServiceBuilder("db"));
+        host.tasks.set(
+                1,
+                oldTask()
+                        .desired(TaskState.SHUTDOWN)
+                        .state(TaskState.REJECTED)
+                        .error(SwarmTask.EVICTED)
+                        .updatedAt(host.builder.world().now().wall())
+                        .build());
+
+        assertThat(agentReports("db").runSeconds(1).actionLog()).isEqualTo(whileItRuns);
+        assertThat(host.runSeconds(60).actionLog()).isEqualTo(whileItRuns);
+        assertThat(agentReports().runSeconds(20).actionLog()).isEqualTo(afterwards);
     }
 
     @Test
