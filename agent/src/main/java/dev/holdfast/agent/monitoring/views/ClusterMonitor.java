@@ -25,7 +25,8 @@ import org.slf4j.event.Level;
 
 /**
  * Feeds the {@link ProblemTracker} with the reports of all hosts, every few seconds and whenever somebody asks. The
- * status and the page read the report here, and the metrics the tracker's state; the log, the history and the alerts are given it. Thread-safe.
+ * status and the page read the report here, and the metrics the tracker's state; the log, the history and the alerts
+ * are given that state. Thread-safe.
  */
 public final class ClusterMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMonitor.class);

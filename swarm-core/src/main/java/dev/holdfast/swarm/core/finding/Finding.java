@@ -36,34 +36,27 @@ public record Finding(
     /** The subject of a finding about the whole Swarm. */
     public static final String SWARM = "swarm";
 
-    public Finding(FindingCode code, String subject, String title, List<String> remedy) {
+    private Finding(FindingCode code, String subject, String title, Optional<String> detail, List<String> remedy) {
         this(
                 code,
                 code.severity(),
                 subject,
                 title,
-                Optional.empty(),
+                detail,
                 remedy,
-                Optional.empty(),
-                false,
-                false,
-                List.of(),
-                List.of());
+                /* host= */ Optional.empty(),
+                /* remote= */ false,
+                /* outage= */ false,
+                /* failsOn= */ List.of(),
+                /* effects= */ List.of());
+    }
+
+    public Finding(FindingCode code, String subject, String title, List<String> remedy) {
+        this(code, subject, title, Optional.empty(), remedy);
     }
 
     public Finding(FindingCode code, String subject, String title, String detail, List<String> remedy) {
-        this(
-                code,
-                code.severity(),
-                subject,
-                title,
-                Optional.of(detail),
-                remedy,
-                Optional.empty(),
-                false,
-                false,
-                List.of(),
-                List.of());
+        this(code, subject, title, Optional.of(detail), remedy);
     }
 
     public Finding(FindingCode code, String subject, String title, String remedy) {
