@@ -250,6 +250,7 @@ public final class ProblemTracker {
         Presence presence = report.presence();
         boolean reporterAnswers = report.agents().stream()
                 .noneMatch(agent -> !agent.isResponding() && finding.host().equals(Optional.of(agent.name())));
+        boolean heard = finding.isError() ? reporterAnswers : !presence.lacksReports();
         return !presence.isCutOff()
                 && switch (finding.code()) {
                     case HOST_UNREACHABLE, HOST_SLOW, NO_MASTER -> true;
@@ -257,8 +258,14 @@ public final class ProblemTracker {
                         reporterAnswers && (presence.hasLeader() || !report.has(FindingCode.REPAIR_RUNNING));
                     case SWARM_NO_LEADER, REPAIR_REFUSED -> !report.isLeaderless();
                     case TWO_MASTERS, TWO_LEADERS -> !presence.lacksReports();
-                    default ->
-                        report.areServicesKnown() && (finding.isError() ? reporterAnswers : !presence.lacksReports());
+                    case CONFIGURATION_REFUSED,
+                            CONFIGURATION,
+                            SCRIPT_FORCES_SWARM,
+                            SCRIPT_NOT_RUN,
+                            SCRIPT_ADDRESSES_KEEPALIVED,
+                            HOOK_FAILED,
+                            ALERTS_FAILING -> heard;
+                    default -> heard && report.areServicesKnown();
                 };
     }
 

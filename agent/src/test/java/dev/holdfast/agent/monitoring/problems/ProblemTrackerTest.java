@@ -93,6 +93,15 @@ class ProblemTrackerTest {
         assertThat(log).noneMatch(line -> line.startsWith("Problem over"));
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"CONFIGURATION_REFUSED", "HOOK_FAILED"})
+    void endsAProblemOfTheAgentWhileServicesStart(FindingCode code) {
+        run(180, finding(code, "file"));
+
+        assertThat(run(35, finding(FindingCode.SERVICES_UNKNOWN, Finding.SWARM)).firing())
+                .isEmpty();
+    }
+
     @Test
     void keepsDockerDownWhileARepairHidesIt() {
         Finding dockerDown = finding(FindingCode.DOCKER_DOWN, "a");
