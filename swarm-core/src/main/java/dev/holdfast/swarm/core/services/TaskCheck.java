@@ -40,11 +40,18 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
 
     /** A scheduled task that does not run counts as starting for this long after its last change of state. */
     private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
+
+    /** The same while Docker pulls the image or awaits the first health check. It fails the task if those fail. */
+    private static final Duration SLOW_START_TIMEOUT = Duration.ofMinutes(10);
+
     /** How long a failure counts as recent. */
     private static final Duration FAILURE_WINDOW = Duration.ofMinutes(1);
 
     /** This many recent failures in one slot mean that a service keeps failing. */
     private static final int REPEATED_FAILURES = 2;
+
+    /** This many runs of a slot that exit with 0 are a cycle. A heal alone ends two. */
+    private static final int REPEATED_COMPLETIONS = 3;
 
     /** Older errors are shown with their age in hours. */
     private static final int MAX_AGE_IN_MINUTES = 120;
@@ -94,6 +101,13 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
                         .toList())
                 .stream()
                 .filter(task -> !hasRunSince(task, slotOf.apply(task)));
+    }
+
+    /** Returns the tasks that have just ended by themselves, which locate a crash loop while its next task runs. */
+    public static Stream<SwarmTask> findRecentExits(List<SwarmTask> tasks, Instant now) {
+        return tasks.stream()
+                .filter(task -> task.state() == TaskState.FAILED || task.state() == TaskState.COMPLETE)
+                .filter(task -> task.timestamp().isAfter(now.minus(FAILURE_WINDOW)));
     }
 
     /** The scheduler's error would mislead while a task only waits for the end of a node's return. */
@@ -202,7 +216,8 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
         Collection<SwarmTask> newest = newestPerSlot(tasks);
         boolean failed = globalOrJob && scheduled == 0 && hasLastTaskFailed(newest);
         boolean done = scheduled == 0 && !tasks.isEmpty() && newest.stream().allMatch(this::hasCompleted);
-        boolean crashLooping = scheduled > 0 && keepsFailing(tasks, running < desired);
+        boolean crashLooping =
+                scheduled > 0 && (keepsFailing(tasks, running < desired) || keepsExiting(service, tasks));
         boolean unplaced = global && tasks.isEmpty();
         boolean portDead =
                 (done || unplaced) && service.wantsTasks() && !service.ports().isEmpty();
@@ -248,7 +263,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
         boolean allMissingAreStarting = summary.missing() > 0 && starting >= summary.missing();
         if (allMissingAreStarting
                 && !summary.failed()
-                && describeLastError(tasks, summary).isEmpty()) {
+                && findErrors(tasks, summary).allMatch(SwarmTask::hasLostContainer)) {
             String text = summary.describe(name) + ", starting";
             return Optional.of(
                     new CheckResult(Kind.TASKS, Optional.of(name), Optional.empty(), State.NOT_KNOWN_YET, text));
@@ -272,10 +287,15 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
     }
 
     private boolean isStarting(SwarmTask task) {
+        boolean mayBeSlow = task.state() == TaskState.PREPARING || task.state() == TaskState.STARTING;
+        return isStartingWithin(mayBeSlow ? SLOW_START_TIMEOUT : START_TIMEOUT, task);
+    }
+
+    private boolean isStartingWithin(Duration timeout, SwarmTask task) {
         return task.isWanted()
                 && !task.isRunning()
                 && task.state() != TaskState.WAITING
-                && Duration.between(task.timestamp(), now).abs().compareTo(START_TIMEOUT) < 0;
+                && Duration.between(task.timestamp(), now).abs().compareTo(timeout) < 0;
     }
 
     private boolean hasCompleted(SwarmTask task) {
@@ -295,11 +315,26 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
 
     private boolean keepsFailing(List<SwarmTask> tasks, boolean lacksTasks) {
         Instant windowStart = now.minus(FAILURE_WINDOW);
-        var failuresPerSlot = tasks.stream()
+        Stream<SwarmTask> failures = tasks.stream()
                 .filter(task -> task.hasFailedSince(windowStart))
-                .filter(task -> lacksTasks || !mayBeBootError(task))
-                .collect(Collectors.groupingBy(SwarmTask::slotKey, Collectors.counting()));
-        return failuresPerSlot.values().stream().anyMatch(failures -> failures >= REPEATED_FAILURES);
+                .filter(task -> lacksTasks || !mayBeBootError(task));
+        return countInBusiestSlot(failures) >= REPEATED_FAILURES;
+    }
+
+    /** A server that goes into the background, or only prints its usage, exits with 0 each time. */
+    private boolean keepsExiting(SwarmService service, List<SwarmTask> tasks) {
+        return !service.ports().isEmpty() && keepsCompletingSince(now.minus(FAILURE_WINDOW), tasks);
+    }
+
+    private boolean keepsCompletingSince(Instant time, List<SwarmTask> tasks) {
+        return countInBusiestSlot(tasks.stream()
+                        .filter(task -> hasCompleted(task) && task.timestamp().isAfter(time)))
+                >= REPEATED_COMPLETIONS;
+    }
+
+    private static long countInBusiestSlot(Stream<SwarmTask> tasks) {
+        Map<String, Long> counts = tasks.collect(Collectors.groupingBy(SwarmTask::slotKey, Collectors.counting()));
+        return counts.values().stream().reduce(0L, Math::max);
     }
 
     /** A booting host rejects tasks or has lost their containers. Such failures are not crashes of the service. */
@@ -307,12 +342,16 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
         return task.state() == TaskState.REJECTED || task.hasLostContainer();
     }
 
-    /** Describes the newest error. Outside a crash loop, an error is obsolete once a later task in its slot has run. */
-    private Optional<String> describeLastError(List<SwarmTask> tasks, TaskSummary summary) {
+    /** Outside a crash loop, an error is obsolete once a later task in its slot has run. */
+    private Stream<SwarmTask> findErrors(List<SwarmTask> tasks, TaskSummary summary) {
         var slotOf = SwarmTask.bySlot(tasks);
         return tasks.stream()
                 .filter(this::hasError)
-                .filter(task -> summary.crashLooping() || !hasRunSince(task, slotOf.apply(task)))
+                .filter(task -> summary.crashLooping() || !hasRunSince(task, slotOf.apply(task)));
+    }
+
+    private Optional<String> describeLastError(List<SwarmTask> tasks, TaskSummary summary) {
+        return findErrors(tasks, summary)
                 .max(Comparator.comparing(SwarmTask::timestamp))
                 .map(this::describeError);
     }
@@ -359,11 +398,12 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
      * of Docker replaces the waiting task without running it, until Swarm's short history has no run left.
      */
     private boolean isBetweenRuns(SwarmTask next, List<SwarmTask> slot, SwarmService service) {
-        // A shorter restart delay shows only in that it outlasts a start.
+        // A shorter restart delay shows only in that it repeats, or outlasts a start.
+        boolean looksPeriodic = isStartingWithin(START_TIMEOUT, next)
+                ? keepsCompletingSince(Instant.EPOCH, slot)
+                : next.desiredState() == TaskState.READY;
         boolean waits = next.state() == TaskState.WAITING
-                || (next.desiredState() == TaskState.READY
-                        && !isStarting(next)
-                        && service.ports().isEmpty());
+                || (looksPeriodic && service.ports().isEmpty());
         return waits
                 && slot.stream()
                         .filter(task -> task.state() == TaskState.COMPLETE

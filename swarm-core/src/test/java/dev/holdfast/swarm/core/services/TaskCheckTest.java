@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.services;
 import static dev.holdfast.swarm.core.cluster.TaskState.COMPLETE;
 import static dev.holdfast.swarm.core.cluster.TaskState.FAILED;
 import static dev.holdfast.swarm.core.cluster.TaskState.PENDING;
-import static dev.holdfast.swarm.core.cluster.TaskState.PREPARING;
 import static dev.holdfast.swarm.core.cluster.TaskState.READY;
 import static dev.holdfast.swarm.core.cluster.TaskState.REJECTED;
 import static dev.holdfast.swarm.core.cluster.TaskState.RUNNING;
@@ -98,9 +97,24 @@ class TaskCheckTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"5, 'bad: web 0/1, starting'", "31, bad: web 0/1"})
-    void reportsTaskAsStartingForThirtySeconds(int seconds, String text) {
-        addTask(RUNNING, PREPARING, secondsAgo(seconds));
+    @CsvSource({
+        "PENDING, 5, 'bad: web 0/1, starting'",
+        "PENDING, 31, bad: web 0/1",
+        "PREPARING, 599, 'bad: web 0/1, starting'",
+        "PREPARING, 600, bad: web 0/1",
+        "STARTING, 599, 'bad: web 0/1, starting'",
+        "STARTING, 600, bad: web 0/1"
+    })
+    void givesMoreTimeToAPullAndAHealthCheck(TaskState state, int seconds, String text) {
+        addTask(RUNNING, state, secondsAgo(seconds));
+        assertThat(checkWithReplicas(1)).containsExactly(text);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"No such container, 'bad: web 0/1, starting'", "unhealthy, 'bad: web 0/1 (last error: unhealthy)'"})
+    void excusesASlowStartAfterABootButNotAfterAFailure(String error, String text) {
+        addTask(SHUTDOWN, FAILED, secondsAgo(55), error);
+        addTask(RUNNING, TaskState.STARTING, secondsAgo(50));
         assertThat(checkWithReplicas(1)).containsExactly(text);
     }
 
@@ -150,6 +164,28 @@ class TaskCheckTest {
         addTask(READY, READY, secondsAgo(35));
         addTask(SHUTDOWN, COMPLETE, secondsAgo(36));
         assertThat(checkWithReplicas(1)).containsExactly("good: web 0/1, waits for its next run");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"READY, READY", "RUNNING, STARTING"})
+    void acceptsWorkerThatCompletesAgainAndAgain(TaskState desired, TaskState state) {
+        addTask(desired, state, secondsAgo(2));
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(3));
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, starting");
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(13));
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(23));
+        assertThat(checkWithReplicas(1)).containsExactly("good: web 0/1, waits for its next run");
+    }
+
+    @Test
+    void reportsServerThatExitsWithZeroAgainAndAgain() {
+        ports = List.of(new SwarmService.PublishedPort("tcp", 80, /* ingress= */ true));
+        addTask(READY, READY, secondsAgo(2));
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(3));
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(9));
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, starting");
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(15));
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, fails again and again");
     }
 
     @Test
