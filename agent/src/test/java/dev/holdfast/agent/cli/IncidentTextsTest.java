@@ -520,6 +520,32 @@ class IncidentTextsTest {
     }
 
     @Test
+    void lostHostExplainsNoCrashOnAnotherHost() throws IOException {
+        var mail = cluster.swarm().deploy("mail", "cube03").tiedTo("cube03");
+        start();
+        step("cube01 loses power", cube01::losePower, 300);
+        step("mail begins to crash on cube03", mail::crashAfterEachStart, 180);
+        for (int poll = 0; poll < 6; poll++) {
+            cluster.run(5);
+            assertThat(cube03.status().problems())
+                    .filteredOn(Finding::isError)
+                    .extracting(Finding::subject)
+                    .containsExactly("cube01", "mail");
+        }
+        finish("crash-in-outage", "cube01 is down", "mail does not run");
+    }
+
+    @Test
+    void messageAboutTwoCausesHasBothRemedies() throws IOException {
+        start();
+        step(
+                "shop_web and shop_db begin to crash",
+                () -> List.of(web, database).forEach(service -> service.setCrashing(true)),
+                120);
+        finish("two-remedies", "shop_web does not run");
+    }
+
+    @Test
     void newAddressOfTheOnlyManagerComesFirst() throws IOException {
         List.of("cube01", "cube03").forEach(cluster.swarm()::demote);
         cluster.swarm().deploy("mail", "cube01").withData().tiedTo("cube01");

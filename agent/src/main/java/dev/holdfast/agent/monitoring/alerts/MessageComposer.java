@@ -60,7 +60,12 @@ record MessageComposer(ClusterReport report, AlertHistory history, List<Problem>
         lines.addAll(describe(report.findings()
                 .filter(finding -> finding.code() == FindingCode.REPAIR_RUNNING)
                 .toList()));
-        lines.addAll(toDo(main.cause()));
+        fresh.stream()
+                .map(Problem::cause)
+                .filter(cause -> cause.isError() || cause.equals(main.cause()))
+                .distinct()
+                .limit(MAX_ITEMS)
+                .forEach(cause -> lines.addAll(toDo(cause)));
         return message(
                 AlertMessage.Kind.PROBLEM,
                 main.finding().isError() ? Event.Level.ERROR : Event.Level.WARNING,

@@ -141,6 +141,7 @@ public final class ScriptedSwarm {
         private boolean hasData;
         private boolean nightly;
         private boolean crashing;
+        private boolean runsBeforeCrash;
         private String error = "task: non-zero exit (1)";
         private boolean lacksReplica;
 
@@ -187,6 +188,12 @@ public final class ScriptedSwarm {
         public void loseFirewallChains() {
             crashing = true;
             error = "starting container failed, No chain/target/match";
+        }
+
+        /** Lets each task run for a few seconds before it fails. */
+        public void crashAfterEachStart() {
+            crashing = true;
+            runsBeforeCrash = true;
         }
 
         public void setCrashing(boolean on) {
@@ -249,7 +256,7 @@ public final class ScriptedSwarm {
             } else if (node.state == NodeState.DOWN || node.drained || (node.contactAt.equals(now) && hasLostTask())) {
                 replaceTask(TaskState.SHUTDOWN);
             } else if (!nightly && task.timestamp().until(now.wall()).toSeconds() >= TASK_START) {
-                if (crashing) {
+                if (crashing && (task.isRunning() || !runsBeforeCrash)) {
                     replaceTask(TaskState.FAILED);
                 } else if (!task.isRunning()) {
                     setTask(TaskState.RUNNING, TaskState.RUNNING);

@@ -148,7 +148,8 @@ public final class RootCauses {
             new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, NODE_HELD_BACK),
             new Link(Set.of(NODE_DOWN), Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED),
             new Link(HOST_FAILURES, Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED, NODE_HELD_BACK),
-            new Link(Set.of(NODE_DOWN), Match.ALWAYS, LOST_NODE_SYMPTOMS),
+            new Link(Set.of(NODE_DOWN), Match.UNLOCATED, LOST_NODE_SYMPTOMS),
+            new Link(Set.of(NODE_DOWN), Match.ON_FAULTY_HOSTS, LOST_NODE_SYMPTOMS),
             new Link(HOST_FAILURES, Match.ALWAYS, NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN),
             // A manual --force-new-cluster is listed under the damage that it has done.
             new Link(Set.of(CHANGES_DROPPED, QUORUM_OVERRULED), Match.ALWAYS, FORCED_BY_OTHERS),

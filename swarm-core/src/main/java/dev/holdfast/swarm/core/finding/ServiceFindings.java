@@ -113,7 +113,7 @@ public final class ServiceFindings {
                                         name + (hasRunningTask(name, world) ? " has lost tasks" : " does not run"),
                                         detail,
                                         remedyForMissingTasks(name, world))
-                                .failingOn(namesOf(failedTasks(name, world).map(SwarmTask::nodeId), world))
+                                .failingOn(locateFailures(name, faults, world))
                                 .withOutage(!hasRunningTask(name, world));
         };
     }
@@ -171,6 +171,17 @@ public final class ServiceFindings {
 
     private static Stream<SwarmTask> failedTasks(String name, World world) {
         return servicesNamed(name, world).flatMap(service -> TaskCheck.findOpenFailures(tasksOf(service, world)));
+    }
+
+    private static List<String> locateFailures(String name, List<CheckResult> faults, World world) {
+        List<String> hosts = namesOf(failedTasks(name, world).map(SwarmTask::nodeId), world);
+        if (!hosts.isEmpty() || faults.stream().noneMatch(fault -> fault.kind() == CheckResult.Kind.CRASH_LOOP)) {
+            return hosts;
+        }
+        Stream<SwarmTask> exits = servicesNamed(name, world)
+                .flatMap(service -> TaskCheck.findRecentExits(
+                        tasksOf(service, world), world.now().wall()));
+        return namesOf(exits.map(SwarmTask::nodeId), world);
     }
 
     private static String remedyForMissingTasks(String name, World world) {
