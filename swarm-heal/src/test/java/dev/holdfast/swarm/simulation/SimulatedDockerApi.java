@@ -423,7 +423,9 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         "s" + task.service(),
                         task.node().orElseThrow(),
                         /* paused= */ false,
-                        DataLocation.NONE,
+                        simulation.scenario.services().get(task.service()).hasData()
+                                ? DataLocation.LOCAL
+                                : DataLocation.NONE,
                         /* hasAnonymousVolume= */ false))
                 .toList());
     }
