@@ -40,7 +40,7 @@ nav:
           - how-to/two-hosts.md
           - how-to/cloud.md
       - Run services:
-          - how-to/service-address.md
+          - how-to/service-vip.md
           - how-to/traefik.md
           - how-to/dns.md
           - how-to/database.md
@@ -49,13 +49,13 @@ nav:
           - how-to/upgrade.md
           - how-to/settings.md
           - how-to/hosts.md
-          - how-to/change-address.md
-          - how-to/secret.md
+          - how-to/change-vip.md
+          - how-to/rotate-token.md
       - how-to/troubleshooting.md
-      - how-to/after-a-heal.md
+      - how-to/after-recovery.md
   - Explanation:
-      - explanation/address.md
-      - explanation/healing.md
+      - explanation/failover.md
+      - explanation/recovery.md
       - explanation/security.md
   - Reference:
       - reference/configuration.md
@@ -69,6 +69,6 @@ nav:
       - glossary.md
   - Contributing:
       - contributing/design.md
-      - contributing/trials.md
+      - contributing/testing.md
       - contributing/races.md
       - contributing/release.md

@@ -23,7 +23,7 @@ public final class Ingress {
     /** Two load balancers in a row take turns between three tasks each. */
     private static final int ANSWERS_IN_A_ROW = 18;
 
-    // The times that docs/explanation/address.md promises.
+    // The times that docs/explanation/failover.md promises.
     private static final Duration MOVE_TIME = Duration.ofSeconds(3);
     private static final Duration NAMING_TIME = Duration.ofMinutes(1);
 

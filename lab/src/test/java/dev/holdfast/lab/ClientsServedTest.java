@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class ClientsServedTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
-    /** docs/explanation/address.md promises "about a minute". */
+    /** docs/explanation/failover.md promises "about a minute". */
     private static final Duration PROMISED = Duration.ofSeconds(75);
 
     @Test
