@@ -58,7 +58,7 @@ class ReferenceTest {
                 "actions.md",
                 "actions",
                 table(
-                        List.of("action", "what it does", "scope", "per hour", "risk", "finishes"),
+                        List.of("Action", "Description", "Scope", "Limit per hour", "Risks", "Follow-up"),
                         Stream.of(Action.values()).map(ReferenceTest::actionRow)));
     }
 
@@ -100,17 +100,26 @@ class ReferenceTest {
 
     private static String findingsTable(Predicate<FindingCode> filter) {
         return table(
-                List.of("finding", "severity", "meaning"),
+                List.of("Code", "Severity", "Meaning"),
                 Stream.of(FindingCode.values())
                         .filter(filter)
                         .sorted(Comparator.comparing(FindingCode::label))
                         .map(finding -> List.of(
-                                code(finding.label()), finding.severity().label(), javadoc("swarm-core", finding))));
+                                linkToRunbook(finding), finding.severity().label(), javadoc("swarm-core", finding))));
+    }
+
+    /** Returns the finding's code as a link to its runbook entry, or unlinked for a note, which has no entry. */
+    private static String linkToRunbook(FindingCode finding) {
+        String label = code(finding.label());
+        if (finding.severity() == FindingCode.Severity.NOTE) {
+            return label;
+        }
+        return "[" + label + "](../runbooks.md#" + finding.label() + ")";
     }
 
     private static <T> String reasonsTable(T[] reasons, Function<T, String> label, Function<T, String> meaning) {
         return table(
-                List.of("reason", "meaning"),
+                List.of("Reason", "Meaning"),
                 Stream.of(reasons)
                         .sorted(Comparator.comparing(label))
                         .map(reason -> List.of(code(label.apply(reason)), meaning.apply(reason))));
@@ -128,11 +137,11 @@ class ReferenceTest {
                         new Handling(outcome, keyword.note()), code(keyword.name()), (a, b) -> a + " " + b);
             }
         }
-        String heading = block == Block.TOP ? "Outside of blocks" : "In " + code(block.title());
+        String heading = block == Block.TOP ? "Top-level keywords" : "In " + code(block.title());
         Stream<List<String>> rows = namesByHandling.entrySet().stream()
                 .map(row -> List.of(
                         row.getValue(), row.getKey().outcome(), row.getKey().note()));
-        return "### " + heading + "\n\n" + table(List.of("keyword", "is", "what becomes of it, or why not"), rows);
+        return "### " + heading + "\n\n" + table(List.of("Keyword", "Status", "Equivalent or explanation"), rows);
     }
 
     /** Extracts an enum constant's Javadoc from its source file in the given Maven module, as one line of Markdown. */

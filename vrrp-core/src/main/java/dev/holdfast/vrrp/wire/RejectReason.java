@@ -7,53 +7,53 @@ import java.util.Locale;
  * labels use the same name.
  */
 public enum RejectReason {
-    /** Shorter than its headers say, or than the shortest advertisement. */
+    /** The packet is shorter than its headers specify, or too short to be an advertisement. */
     TRUNCATED,
-    /** Not an IPv4 header, or the protocol is not 112. */
+    /** The IPv4 header is invalid, or its protocol is not 112. */
     IP_HEADER,
-    /** An IP fragment: an advertisement always fits one datagram. */
+    /** The packet is an IP fragment. A valid advertisement always fits in one packet. */
     FRAGMENT,
-    /** The IPv4 TTL or IPv6 hop limit is not 255: it came through a router. For a unicast peer: not in its range. */
+    /** The TTL or hop limit is not 255, so the packet crossed a router, or is outside a unicast peer's range. */
     TTL,
-    /** The virtual router id is 0, or not one that runs on this interface. */
+    /** The virtual router ID is 0, or no instance on this interface uses it. */
     UNKNOWN_VRID,
-    /** Neither 2 nor 3, or not the version this instance speaks. */
+    /** The VRRP version is neither 2 nor 3, or differs from the instance's version. */
     VERSION,
-    /** Not an ADVERTISEMENT (type 1). */
+    /** The VRRP packet type is not 1 (ADVERTISEMENT). */
     TYPE,
-    /** The length does not fit the number of addresses, or version 3 carries none. */
+    /** The length does not match the number of addresses, or a version 3 advertisement has no address. */
     LENGTH,
     /** The checksum is wrong. */
     CHECKSUM,
-    /** Version 2: another authentication type than the configured one. */
+    /** The authentication type differs from the configured one (version 2 only). */
     AUTH_TYPE,
-    /** Version 2: the right type and the wrong password. */
+    /** The password differs from the configured one (version 2 only). */
     AUTH_DATA,
-    /** The instance demands an HMAC trailer, and there is none. */
+    /** The instance requires signed advertisements, but the packet has no HMAC trailer. */
     HMAC_MISSING,
-    /** The HMAC trailer is of an unknown scheme, or its reserved bytes are not 0. */
+    /** The HMAC trailer uses an unknown scheme, or its reserved bytes are not 0. */
     HMAC_MALFORMED,
-    /** The HMAC is valid, but the time in its trailer is too far from ours: an old packet, or clocks that differ. */
+    /** The HMAC is valid, but its timestamp is too far from local time: the packet is old, or the clocks differ. */
     HMAC_STALE,
-    /** The HMAC trailer names a key that is not configured. */
+    /** The HMAC trailer refers to a key ID that is not configured. */
     HMAC_UNKNOWN_KEY,
-    /** The HMAC is wrong: another key under the same id, or a forgery. */
+    /** The HMAC is wrong: the sender has a different key with the same ID, or the packet was altered or forged. */
     HMAC_BAD,
-    /** The HMAC is valid, but the sequence is not later than the sender's last one: a replay. */
+    /** The HMAC is valid, but the packet is not newer than the sender's previous one, which indicates a replay. */
     HMAC_REPLAY,
-    /** Version 2: another advertisement interval than the configured one. */
+    /** The advertisement interval differs from the configured one (version 2 only). */
     ADVERT_INTERVAL,
-    /** An advertisement interval of zero, which no router may send. */
+    /** The advertisement interval is zero, which is never valid. */
     ZERO_INTERVAL,
-    /** Unicast: the sender is not one of the configured peers. */
+    /** The sender is not one of the configured unicast peers. */
     UNKNOWN_PEER,
-    /** Sent to another multicast group than the instance's; in strict mode also if it is not multicast. */
+    /** The packet was sent to another multicast group than the instance's or, in strict mode, not by multicast. */
     DESTINATION,
-    /** Strict mode: other virtual addresses than the configured ones. */
+    /** The advertised VIPs differ from the configured ones (strict mode only). */
     ADDRESS_LIST,
-    /** None of its virtual addresses is configured here: another virtual router that has the same id. */
+    /** None of the advertised VIPs is configured here, so the sender is an unrelated router with the same ID. */
     FOREIGN_ROUTER,
-    /** The sender's address is one of ours: the datagram came back to us, or somebody forges our address. */
+    /** The source address belongs to this host: the packet was looped back, or another device uses that address. */
     OWN_ADDRESS;
 
     private final String label = name().toLowerCase(Locale.ROOT);

@@ -27,39 +27,39 @@ public final class InitRefusedException extends Exception {
 
     /** The reasons for a refusal. The Javadoc of each constant is copied into the reference documentation. */
     public enum InitRefusal implements LabelledEnum {
-        /** A cluster has the address, and a host needs its token to take part. */
+        /** A Holdfast cluster already owns the VIP. Add this host with {@code holdfast join} instead. */
         CLUSTER_RUNS,
-        /** The token is not the cluster's. */
+        /** The token is unreadable or malformed, or does not match the cluster token. */
         WRONG_TOKEN,
-        /** No agent answers. */
+        /** No agent answers at the given address, or the host name cannot be resolved. */
         UNREACHABLE,
-        /** The agent answers, but does not let this host join. */
+        /** The other agent was reached, but rejected the request to join or did not complete it. */
         NOT_ADMITTED,
-        /** Another host has this one's name. */
+        /** A running host already has the requested name. Choose another one with {@code --node}. */
         NAME_TAKEN,
-        /** This host's configuration is for other virtual routers than the cluster's. */
+        /** This host is configured with another VIP, virtual router ID or transport than the cluster. */
         OTHER_CLUSTER,
-        /** This host has the address. */
+        /** The given IP address is already assigned to this host. */
         ADDRESS_IS_HERE,
-        /** Somebody has the address, and no advertisement of it arrives. */
+        /** Another device answers at the VIP, but no VRRP advertisement for it reaches this host. */
         ADDRESS_TAKEN,
-        /** Virtual routers with different ids or settings advertise the address. */
+        /** Several routers advertise the VIP with different virtual router IDs or settings. */
         SEVERAL_ROUTERS,
-        /** The advertisements are signed, or their password can't be read. */
+        /** The existing advertisements are signed, or use authentication that cannot be copied from them. */
         ADVERTS_SIGNED,
-        /** The advertisements also name this host's own address or its gateway. */
+        /** The existing advertisements also list this host's own IP address or its gateway as a VIP. */
         ADVERTS_SUSPECT,
-        /** The requested virtual router id differs from the one that advertises the address. */
+        /** The VIP is already advertised with a different virtual router ID than the requested one. */
         OTHER_ID,
-        /** Another virtual router has the id that a container would use. */
+        /** Another router already uses the virtual router ID that the container would use. */
         ID_TAKEN,
-        /** Unicast was requested, and the address is advertised by multicast. */
+        /** Unicast was requested, but the VIP is already advertised by multicast. */
         OTHER_TRANSPORT,
-        /** The address is advertised by unicast, and the peers are unknown. */
+        /** The VIP is advertised by unicast, so all hosts must be listed with {@code --peers}. */
         PEERS_UNKNOWN,
-        /** The interface has no link, so no other host can be heard. */
+        /** The network interface has no link or no IP address. */
         NO_LINK,
-        /** This process may not listen to advertisements. */
+        /** The process cannot listen for VRRP advertisements, usually because it was run without {@code sudo}. */
         CAN_NOT_LISTEN
     }
 }

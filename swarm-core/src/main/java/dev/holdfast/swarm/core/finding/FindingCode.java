@@ -8,197 +8,197 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
  * in {@code docs/reference/findings.md}.
  */
 public enum FindingCode implements LabelledEnum {
-    /** Two hosts are MASTER of one virtual address. */
+    /** Two or more hosts are MASTER for the same VIP. */
     TWO_MASTERS(Severity.ERROR),
-    /** Another host answers for an address that this one holds. */
+    /** Another device on the network answers for a VIP that this host owns. */
     ADDRESS_CONFLICT(Severity.ERROR, Scope.HOST),
-    /** The adverts of another host are refused, so that both may hold the address. */
+    /** This host rejects another sender's VRRP advertisements, so both may own the VIP. */
     ADVERTS_REFUSED(Severity.ERROR, Scope.HOST),
-    /** The hosts share a token, but still accept adverts from anybody. */
+    /** The hosts share a cluster token, but still accept unsigned VRRP advertisements from any device. */
     ADVERTS_UNSIGNED(Severity.WARNING),
-    /** NAT changes the source of another host's adverts, so they are refused. */
+    /** Another host's VRRP advertisements are rejected, most likely because NAT rewrites their source address. */
     ADVERTS_REWRITTEN(Severity.ERROR, Scope.HOST),
-    /** No host holds the address. */
+    /** No host owns the VIP. */
     NO_MASTER(Severity.ERROR),
-    /** No other host could take over the address from its MASTER. */
+    /** No other host could take over the VIP if its MASTER failed. */
     NOBODY_TAKES_OVER(Severity.WARNING),
-    /** An instance can't hold its addresses on this host. */
+    /** A VRRP instance is in the FAULT state, so this host cannot own its VIPs. */
     INSTANCE_FAULT(Severity.WARNING, Scope.HOST),
-    /** A host of the cluster does not answer. */
+    /** A host in the cluster is down or isolated, or its agent does not answer. */
     HOST_UNREACHABLE(Severity.ERROR),
-    /** A host's heartbeats arrive, but its agent answers too late. */
+    /** A host's heartbeats arrive, but its agent does not answer status requests in time. */
     HOST_SLOW(Severity.WARNING),
-    /** Another agent answers, but this version can't read its reports. If it is a manager's, this host does not heal. */
+    /** This version cannot read another agent's reports, which blocks recovery if that agent is on a manager. */
     AGENT_NOT_UNDERSTOOD(Severity.WARNING),
-    /** The Swarm or the configuration names a host whose agent has never answered. */
+    /** The Swarm or the configuration lists a host whose agent has not joined the cluster. */
     HOST_NOT_JOINED(Severity.WARNING),
-    /** Some services can run only on a host that is in maintenance. */
+    /** A host is in maintenance, and some services cannot run on any other host. */
     HOST_IN_MAINTENANCE(Severity.NOTE),
-    /** You have forgotten a host, but the Swarm still lists its node. */
+    /** A host was removed with {@code holdfast forget}, but the Swarm still lists its node. */
     NODE_NOT_REMOVED(Severity.WARNING),
     /** Two running hosts have the same name, usually because a disk was cloned. */
     DUPLICATE_NAME(Severity.ERROR),
-    /** Two hosts have the same priority. */
+    /** Two hosts have the same VRRP priority for a VIP. */
     DUPLICATE_PRIORITY(Severity.WARNING),
-    /** The weights of the checks are too small to move an address. */
+    /** The weights of the health checks are too small for a failed check to cause a failover. */
     WEIGHT_TOO_SMALL(Severity.WARNING),
-    /** The host is configured, but its agent does not run. */
+    /** {@code holdfast doctor} found a configuration on this host, but no running agent. */
     AGENT_NOT_RUNNING(Severity.ERROR),
-    /** A manager could not heal the Swarm if it had to. */
+    /** This host could not perform a quorum recovery if one were needed. */
     HEALING_BLOCKED(Severity.WARNING, Scope.HOST),
-    /** A person or a script has forced a new cluster within the last day. */
+    /** A person or a script forced a new cluster without Holdfast within the last 24 hours. */
     FORCED_BY_OTHERS(Severity.WARNING),
-    /** Docker was not restarted after forcing a new cluster, so it may repeat the force by itself. */
+    /** Docker has not been restarted since a forced recovery, so it could force a new cluster again by itself. */
     RESTART_PENDING(Severity.WARNING),
-    /** A Swarm has several managers, and this agent has no token to talk to their agents. */
+    /** The Swarm has several managers, but this agent has no cluster token to communicate with their agents. */
     NO_TOKEN(Severity.WARNING),
-    /** The clocks of two hosts differ. */
+    /** The clocks of two hosts differ by more than a few seconds. */
     CLOCK_SKEW(Severity.WARNING),
-    /** The changed configuration file is invalid, so the agent keeps its previous configuration. */
+    /** The configuration file is invalid or cannot be applied, so the agent keeps its previous configuration. */
     CONFIGURATION_REFUSED(Severity.ERROR, Scope.HOST),
-    /** Something in the configuration does not fit this host. */
+    /** The configuration is valid, but a setting does not fit this host or the other hosts. */
     CONFIGURATION(Severity.WARNING, Scope.HOST),
-    /** The agent can't run in a container that was started like this. */
+    /** Holdfast cannot run in its container, which lacks a required option or is a Swarm task. */
     CONTAINER_UNFIT(Severity.ERROR, Scope.HOST),
-    /** The agent's container lacks a flag or a mount that healing needs. */
+    /** Holdfast's container lacks an option or a mount that quorum recovery needs. */
     CONTAINER_LIMITED(Severity.WARNING, Scope.HOST),
-    /** A script forces a new Swarm cluster, which can destroy a healthy one. */
+    /** A configured script forces a new cluster, which can break a healthy Swarm. */
     SCRIPT_FORCES_SWARM(Severity.ERROR, Scope.HOST),
-    /** A hook would force a new Swarm cluster, so the agent does not run the hook. */
+    /** The agent skips a hook, because the hook would force a new cluster. */
     SCRIPT_NOT_RUN(Severity.WARNING, Scope.HOST),
-    /** A script stops, starts or looks for keepalived, so it no longer does its job. */
+    /** A script or tracker still starts, stops or checks for keepalived, so it no longer works as intended. */
     SCRIPT_ADDRESSES_KEEPALIVED(Severity.ERROR, Scope.HOST),
-    /** A hook failed when it ran last. */
+    /** A hook failed the last time it ran. */
     HOOK_FAILED(Severity.WARNING, Scope.HOST),
-    /** The last attempt to send a message has failed. */
+    /** This host's most recent attempt to deliver a notification failed. */
     ALERTS_FAILING(Severity.WARNING, Scope.HOST),
-    /** Only some hosts can send alerts, so the loss of those hosts would not be reported. */
+    /** Only some hosts can send notifications, so the loss of those hosts would go unreported. */
     ALERTS_MISSING(Severity.WARNING),
-    /** A host's own file gives it another policy, other witnesses or another alert URL than the cluster has. */
+    /** A host's configuration file overrides the cluster-wide policy, witnesses or alert URL. */
     SETTING_DIFFERS(Severity.WARNING),
-    /** The port for metrics and the page can't be opened. */
+    /** The agent cannot listen on the HTTP port for the status page and the metrics. */
     HTTP_CLOSED(Severity.WARNING),
-    /** The Swarm has no leader. */
+    /** The Swarm has no leader, so it cannot start or reschedule tasks. */
     SWARM_NO_LEADER(Severity.ERROR),
-    /** A host forces a new cluster, or restarts Docker afterwards. */
+    /** A host is forcing a new cluster, or is restarting Docker to complete that recovery. */
     REPAIR_RUNNING(Severity.NOTE),
-    /** Two managers lead the same Swarm. */
+    /** Two managers each claim to be the leader of the same Swarm (split-brain). */
     TWO_LEADERS(Severity.ERROR),
-    /** The managers have a quorum, but a manager across a network partition may force a new cluster. */
+    /** A manager across a network partition may force a new cluster, which would discard changes made on this side. */
     CHANGES_MAY_BE_DROPPED(Severity.WARNING),
-    /** A manager has forced a new cluster while the other managers had a leader. */
+    /** A manager forced a new cluster while the other managers still had a quorum (split-brain). */
     QUORUM_OVERRULED(Severity.WARNING),
-    /** After a force, Docker has dropped what the other managers had changed. */
+    /** After a forced recovery, Docker discarded changes that the other managers had made to the Swarm. */
     CHANGES_DROPPED(Severity.ERROR),
 
-    /** Docker is not running or does not respond. */
+    /** Docker is stopped or does not respond, or the agent lacks permission to use its socket. */
     DOCKER_DOWN(Severity.ERROR),
-    /** A Swarm node has a problem that it can't fix by itself. */
+    /** A Swarm node is locked or has an error from which it cannot recover by itself. */
     SWARM_NODE_UNHEALTHY(Severity.ERROR),
-    /** The leader receives no heartbeats from a node. */
+    /** The Swarm's leader receives no heartbeats from a node. */
     NODE_DOWN(Severity.ERROR),
-    /** A node's part of the overlay networks is dead, or cut off from the rest. */
+    /** The overlay networks do not work on a node, or do not connect it to the other nodes. */
     NETWORK_BROKEN(Severity.ERROR),
-    /** A host has lost Docker's firewall rules, usually in a reload of its firewall. */
+    /** Docker's firewall rules are missing on a host, usually because its firewall was reloaded. */
     DOCKER_RULES_MISSING(Severity.ERROR),
-    /** The packets of the overlay networks don't get through between two hosts. */
+    /** Overlay network traffic is being dropped between two hosts. */
     OVERLAY_PACKETS_LOST(Severity.ERROR),
-    /** An overlay network uses addresses of the hosts' own network. */
+    /** The subnet of an overlay network overlaps with the hosts' own network. */
     SUBNET_OVERLAP(Severity.ERROR),
-    /** A service runs, but clients don't reach it by its port or its name. */
+    /** A service is running, but cannot be reached at its published port or by its name. */
     SERVICE_UNREACHED(Severity.ERROR),
-    /** A published port refuses connections on all hosts, while its service answers on another or uses UDP. */
+    /** A published port refuses connections on all hosts, but its service answers on another port or uses UDP. */
     PORT_UNUSED(Severity.NOTE),
-    /** A service lacks tasks. */
+    /** A service is running fewer tasks than it should, or its tasks keep failing. */
     SERVICES_DEGRADED(Severity.ERROR),
-    /** Tasks are starting, or the result of a check is still missing. No all-clear is sent meanwhile. */
+    /** Tasks are still starting or have not been checked yet, which delays the "resolved" notification. */
     SERVICES_UNKNOWN(Severity.NOTE),
-    /** Any reboot, crash or update can start some services without their data. */
+    /** A stateful service is not pinned to its host, so a reboot, crash or update could start it without its data. */
     DATA_NOT_PINNED(Severity.WARNING),
-    /** You have pinned a service, and its stack file still lacks the constraint. */
+    /** You pinned a service, but the next deploy removes the constraint unless you add it to the stack file. */
     PIN_NOT_IN_STACK_FILE(Severity.NOTE),
-    /** Holdfast keeps a service on the host with its data, until a repair is over. */
+    /** Holdfast has temporarily pinned a service to the host that has its data, until a repair is complete. */
     DATA_PINNED(Severity.NOTE),
-    /** Holdfast keeps new tasks from a node, until its old ones have ended. */
+    /** Holdfast has paused or drained a node until its old tasks have stopped, so that no volume has two writers. */
     NODE_HELD_BACK(Severity.NOTE),
-    /** A node with local data is away, and the policy {@code observe} keeps Holdfast from pausing it. */
+    /** A node with local data is down, and the {@code observe} policy keeps Holdfast from pausing it. */
     RETURN_UNGUARDED(Severity.WARNING),
-    /** Within the last hour, a task has started beside its predecessor, on the same data. */
+    /** Within the last hour, a task started on a volume that the previous task was still using. */
     VOLUME_SHARED(Severity.ERROR),
-    /** A service does not run, because the host with its data is away. */
+    /** A stateful service is down, because the host that has its data is unavailable. */
     WAITS_FOR_HOST(Severity.ERROR),
-    /** A service was moved away from its data. */
+    /** Swarm moved a stateful service to another host, and some of its data stayed behind. */
     DATA_LEFT_BEHIND(Severity.ERROR),
-    /** A port in host mode does not answer on the host that holds the virtual addresses. */
+    /** A port that is published in host mode does not answer on the host that owns the VIP. */
     PORT_NOT_AT_VIP(Severity.WARNING),
-    /** A host gives up an address, because the container that claims it answers only on other hosts. */
+    /** A host leaves a VIP to another host, because its own container's ports do not answer. */
     PORTS_UNREACHABLE(Severity.WARNING),
-    /** A label names an address that the administrator has not allowed. */
+    /** A {@code holdfast.address} label names an IP address that has not been allowed, or is malformed. */
     ADDRESS_NOT_ALLOWED(Severity.WARNING),
-    /** The address label is on the service or the image, and not on the containers. */
+    /** The {@code holdfast.address} label is on the service or the image instead of on the containers. */
     ADDRESS_LABEL_MISPLACED(Severity.WARNING),
-    /** A service with its own address has an ingress port. */
+    /** A service with its own VIP uses the ingress routing mesh, which hides its clients' IP addresses. */
     ADDRESS_HIDES_CLIENT(Severity.WARNING),
-    /** A container wants an address, but does not publish its main port there. */
+    /** A container claims a service VIP, but does not publish its main port at that VIP. */
     ADDRESS_NOT_PUBLISHED(Severity.WARNING),
-    /** Services with different ports claim one address. */
+    /** Several services claim the same service VIP, but publish different ports. */
     ADDRESS_CLAIMED_TWICE(Severity.WARNING),
-    /** No container is ready for an allowed address. */
+    /** A service VIP is allowed, but no container is ready to serve it. */
     ADDRESS_NOT_SERVED(Severity.ERROR),
-    /** Every container of an address fails its health check. One keeps the address as the last resort. */
+    /** Every container of a service VIP fails its health check, and one of them keeps the VIP as a last resort. */
     HEALTH_CHECK_FAILS(Severity.ERROR),
-    /** This host can't run an instance for an allowed address. */
+    /** This host cannot create the VRRP instance for a service VIP. */
     ADDRESS_UNUSABLE(Severity.WARNING),
     /** The configuration file does not exist. */
     CONFIGURATION_MISSING(Severity.ERROR, Scope.DOCTOR),
-    /** The configuration holds a password, and others may read it. */
+    /** The configuration file contains a VRRP password and is readable by every user. */
     PASSWORD_READABLE(Severity.ERROR, Scope.DOCTOR),
-    /** Test packets between two hosts do not arrive. */
+    /** A firewall or the network drops test packets between two hosts. */
     FIREWALL_DROPS(Severity.ERROR, Scope.DOCTOR),
-    /** Small packets arrive and large ones do not. */
+    /** Small test packets arrive but large ones do not, which indicates an MTU mismatch. */
     LARGE_PACKETS_LOST(Severity.ERROR, Scope.DOCTOR),
-    /** An instance's interface does not exist. */
+    /** The network interface of a VRRP instance does not exist. */
     INTERFACE_MISSING(Severity.ERROR, Scope.DOCTOR),
-    /** The interface is a port of a bridge or bond, which receives all its packets. */
+    /** The interface of a VRRP instance is a port of a bridge or bond, which receives its packets instead. */
     INTERFACE_IS_PORT(Severity.ERROR, Scope.DOCTOR),
-    /** The interface is a Wi-Fi card, and the instance has settings that need a cable. */
+    /** A VRRP instance runs on Wi-Fi with settings that are only reliable on a wired network. */
     WIFI_SETTINGS(Severity.WARNING, Scope.DOCTOR),
-    /** The interface is set down. */
+    /** The interface of a VRRP instance is administratively down. */
     INTERFACE_DOWN(Severity.ERROR, Scope.DOCTOR),
-    /** The interface is up but has no link. */
+    /** The interface of a VRRP instance is up, but has no link. */
     NO_CARRIER(Severity.ERROR, Scope.DOCTOR),
-    /** The virtual address is in no network of the interface. */
+    /** The interface has no IP address of its own in the VIP's subnet. */
     NO_ADDRESS_IN_PREFIX(Severity.WARNING, Scope.DOCTOR),
-    /** The interface's own address has another prefix length than the virtual one. */
+    /** The VIP and the interface's own IP address have different prefix lengths. */
     PREFIX_MISMATCH(Severity.WARNING, Scope.DOCTOR),
-    /** The host's own connections start from a virtual address, and break when it moves. */
+    /** The host uses a VIP as the source address of its outgoing connections, so they break when the VIP moves. */
     VIP_IS_SOURCE(Severity.WARNING, Scope.DOCTOR),
-    /** Router advertisements may pass the short lifetime of a virtual address on to clients. */
+    /** IPv6 router advertisements may pass a VIP's short lifetime on to clients. */
     VIP_LIFETIME_ADVERTISED(Severity.WARNING, Scope.DOCTOR),
-    /** A setting of the kernel keeps the virtual address from being used. */
+    /** A kernel setting (sysctl) keeps the VIP from working. */
     KERNEL_SETTING(Severity.ERROR, Scope.DOCTOR),
-    /** systemd-networkd removes the virtual address whenever it is restarted. */
+    /** systemd-networkd removes the VIP from the interface whenever it restarts. */
     NETWORKD_REMOVES_ADDRESS(Severity.WARNING, Scope.DOCTOR),
-    /** Another router uses the same virtual router id on the same link, for other addresses. */
+    /** Another router on the same network segment uses the same virtual router ID for other IP addresses. */
     VRID_IN_USE(Severity.ERROR, Scope.DOCTOR),
-    /** A keepalived on this host runs the same virtual router, or will after the next boot. */
+    /** keepalived runs the same virtual router on this host, or will do so after the next boot. */
     KEEPALIVED_CONFLICT(Severity.ERROR, Scope.DOCTOR),
-    /** Docker is installed or tracked, and its socket is not there. */
+    /** Docker is installed or required by the configuration, but its socket does not exist. */
     DOCKER_SOCKET_MISSING(Severity.WARNING, Scope.DOCTOR),
-    /** Docker's socket may not be used, or nobody listens there. */
+    /** The current user lacks permission to use Docker's socket, or no daemon is listening on it. */
     DOCKER_SOCKET_REFUSED(Severity.ERROR, Scope.DOCTOR),
 
-    /** A capability is missing without which the agent can't run. */
+    /** The process lacks a Linux capability that the agent requires. */
     CAPABILITY_MISSING(Severity.ERROR, Scope.DOCTOR),
-    /** Real-time scheduling is configured but not permitted. */
+    /** Real-time scheduling is enabled, but the process lacks {@code CAP_SYS_NICE}. */
     REAL_TIME_REFUSED(Severity.WARNING, Scope.DOCTOR),
-    /** Holdfast has detected a fault, and refuses to repair it. */
+    /** Holdfast has detected a fault, but a safety check or a setting keeps it from making the repair. */
     REPAIR_REFUSED(Severity.WARNING, Scope.HOST),
-    /** An internal error keeps the agent from checking for some problems. */
+    /** An internal error occurred in one of the agent's checks or background tasks. */
     CHECK_FAILED(Severity.ERROR),
-    /** Another host reported a problem that only a newer version of Holdfast knows. */
+    /** Another host reported a finding that only a newer version of Holdfast recognizes. */
     OTHER(Severity.WARNING),
-    /** If one more manager fails, the Swarm loses its leader. */
+    /** The Swarm has no fault tolerance: it loses its quorum if one more manager fails. */
     NO_MANAGER_MAY_FAIL(Severity.WARNING);
 
     /** The severity of a finding, the most severe first. */

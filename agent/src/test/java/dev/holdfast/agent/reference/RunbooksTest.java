@@ -1,0 +1,72 @@
+package dev.holdfast.agent.reference;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.finding.FindingCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Checks that {@code docs/runbooks.md} has a complete entry for every error and warning. An entry's heading is the
+ * finding's code, which makes it the anchor that alerts and the reference link to.
+ */
+class RunbooksTest {
+    private static final Path PAGE = Path.of("../docs/runbooks.md");
+    /** Captures a second-level heading (group 1) and the text up to the next one (group 2). */
+    private static final Pattern ENTRY = Pattern.compile("(?ms)^## ([^\n]+)\n(.*?)(?=^## |\\z)");
+    /** Captures the bold label of a paragraph, provided that text follows it on the same line. */
+    private static final Pattern PART = Pattern.compile("(?m)^\\*\\*(Meaning|Impact|Diagnosis|Fix)\\.\\*\\* \\S");
+
+    private record Entry(String code, String text) {}
+
+    static Stream<FindingCode> errorsAndWarnings() {
+        return Stream.of(FindingCode.values()).filter(finding -> finding.severity() != FindingCode.Severity.NOTE);
+    }
+
+    @Test
+    void hasExactlyOneEntryForEachErrorAndWarning() throws IOException {
+        List<String> codes = errorsAndWarnings().map(FindingCode::label).toList();
+
+        assertThat(entries().map(Entry::code)).containsExactlyInAnyOrderElementsOf(codes);
+    }
+
+    @ParameterizedTest
+    @MethodSource("errorsAndWarnings")
+    void entryBeginsWithSeverity(FindingCode finding) throws IOException {
+        String expected = "Severity: " + finding.severity().label() + ".";
+        if (finding.scope() == FindingCode.Scope.DOCTOR) {
+            expected += " Reported only by `holdfast doctor`.";
+        }
+
+        assertThat(textOf(finding).lines().findFirst()).as(finding.label()).hasValue(expected);
+    }
+
+    @ParameterizedTest
+    @MethodSource("errorsAndWarnings")
+    void entryHasAllFourParts(FindingCode finding) throws IOException {
+        assertThat(PART.matcher(textOf(finding)).results().map(part -> part.group(1)))
+                .as(finding.label())
+                .containsExactly("Meaning", "Impact", "Diagnosis", "Fix");
+    }
+
+    private static String textOf(FindingCode finding) throws IOException {
+        return entries()
+                .filter(entry -> entry.code().equals(finding.label()))
+                .map(Entry::text)
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(PAGE + " has no entry \"## " + finding.label() + "\""));
+    }
+
+    private static Stream<Entry> entries() throws IOException {
+        return ENTRY.matcher(Files.readString(PAGE))
+                .results()
+                .map(match -> new Entry(match.group(1), match.group(2).strip()));
+    }
+}
