@@ -1,6 +1,6 @@
 # ./dev docs builds the site in target/site.
 site_name: Holdfast
-site_description: One IP address that always points to a healthy server, and a Docker Swarm that comes back by itself.
+site_description: "High availability for Docker Swarm: virtual IP failover and automatic quorum recovery."
 site_dir: target/site
 strict: true
 use_directory_urls: false
@@ -30,30 +30,34 @@ markdown_extensions:
 nav:
   - Home: index.md
   - Tutorial: tutorial.md
-  - Known limits: limits.md
-  - How to:
-      - Set it up:
+  - Known limitations: limits.md
+  - How-to guides:
+      - Installation:
           - how-to/install.md
-          - how-to/keepalived.md
           - how-to/container.md
+          - how-to/keepalived.md
           - how-to/ansible.md
           - how-to/two-hosts.md
           - how-to/cloud.md
-      - Run services:
+          - how-to/switch-installation.md
+          - how-to/uninstall.md
+      - Running services:
+          - how-to/database.md
           - how-to/service-vip.md
           - how-to/traefik.md
           - how-to/dns.md
-          - how-to/database.md
-      - Look after it:
+      - Administration:
           - how-to/alerts.md
           - how-to/upgrade.md
           - how-to/settings.md
           - how-to/hosts.md
           - how-to/change-vip.md
           - how-to/rotate-token.md
+  - Incidents:
       - how-to/troubleshooting.md
+      - runbooks.md
       - how-to/after-recovery.md
-  - Explanation:
+  - Concepts:
       - explanation/failover.md
       - explanation/recovery.md
       - explanation/security.md
