@@ -1,11 +1,11 @@
-# Holdfast as a container; see docs/how-to/container.md. Releases are built from this file.
+# Builds the Holdfast container image, including the released one. See docs/how-to/container.md.
 ARG BUILD_IMAGE=maven:3.9-eclipse-temurin-25
 ARG BASE_IMAGE=debian:trixie-slim
 
 FROM ${BUILD_IMAGE} AS build
 WORKDIR /src
 
-# The dependencies have a layer of their own, which stays cached until a POM changes.
+# Download the dependencies in a separate layer, which stays cached until a POM changes.
 COPY .mvn .mvn
 COPY mvnw pom.xml ./
 COPY agent/pom.xml agent/
@@ -23,12 +23,13 @@ COPY . .
 RUN ./mvnw --batch-mode --quiet -pl agent -am -Dmaven.test.skip package
 
 FROM ${BASE_IMAGE}
-# Hooks and track scripts often use curl.
+# Install curl, because hooks and track scripts often use it.
 RUN command -v curl \
  || { apt-get update && apt-get install -y --no-install-recommends ca-certificates curl && rm -rf /var/lib/apt/lists/*; }
 COPY --from=build /src/agent/target/holdfast /usr/lib/holdfast
 COPY deploy/oci/entrypoint deploy/oci/healthcheck /usr/lib/holdfast/lib/
-# Java takes the time zone from the name that /etc/localtime links to, which a mount would not change.
+# Remove the image's time zone files. Java reads the zone from the target name of the /etc/localtime symlink, so it
+# would otherwise ignore a time zone that is mounted from the host.
 RUN mkdir -p /etc/holdfast /run/holdfast /var/lib/holdfast \
  && rm -f /etc/localtime /etc/timezone \
  && ln -s ../lib/holdfast/bin/holdfast /usr/bin/holdfast \
@@ -38,7 +39,7 @@ ARG VERSION=dev
 ARG REVISION
 ARG SOURCE
 LABEL org.opencontainers.image.title="Holdfast" \
-      org.opencontainers.image.description="A virtual IP with VRRP, and quorum recovery for Docker Swarm" \
+      org.opencontainers.image.description="High-availability agent for Docker Swarm: virtual IP failover and quorum recovery" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}" \

@@ -1,45 +1,50 @@
-# Holdfast as a container, on each host. Never as a Swarm service: it must work when the Swarm does not.
-#   sudo docker compose run --rm holdfast init      on the first host; on the others: join ADDRESS
-#   sudo docker compose up -d
+# Runs Holdfast as a container. Start it with Docker Compose on each host. Do not deploy it as a Swarm service,
+# because it has to keep working when the Swarm does not.
+#
+#   sudo docker compose run --rm holdfast init            on the first host
+#   sudo docker compose run --rm holdfast join ADDRESS    on each of the other hosts
+#   sudo docker compose up -d                             on every host, after init or join
 services:
   holdfast:
     image: holdfast:1.0.0-rc.1
     build: ..
     container_name: holdfast
     environment:
-      # So that the commands which Holdfast prints use Compose.
+      # Makes Holdfast suggest "docker compose" commands in its messages.
       HOLDFAST_CONTAINER: compose
-      # Instead of init and join, you can set these in a file .env beside this one.
+      # As an alternative to running init and join, set these variables in a .env file next to this one.
       HOLDFAST_VIP:
       HOLDFAST_TOKEN:
       HOLDFAST_INTERFACE:
       HOLDFAST_ALERTS:
       HOLDFAST_PRIORITY:
       HOLDFAST_VIRTUAL_ROUTER_ID:
-    # The agent manages the host's addresses and packets.
+    # The agent manages the host's IP addresses, and sends and receives VRRP on the host's interfaces.
     network_mode: host
-    # Process trackers and scripts such as "pgrep haproxy" look for the host's processes. The host also reaps what a script leaves behind.
-    # Healing finds shared storage in the mount table of the host's first process.
+    # Sharing the host's PID namespace lets process trackers and scripts such as "pgrep haproxy" see the host's
+    # processes, and lets the host reap processes that scripts leave behind. Holdfast also detects shared storage by
+    # reading the mount table of the host's PID 1.
     pid: host
     cap_drop: [ALL]
-    # SETUID, SETGID and KILL are only for scripts with "user = NAME".
+    # SETUID, SETGID and KILL are only needed for scripts with "user = NAME".
     cap_add: [NET_ADMIN, NET_RAW, SYS_NICE, SETUID, SETGID, KILL]
     security_opt: ["no-new-privileges:true"]
-    # A heal restarts Docker, and the agent must come back to finish it.
+    # A quorum recovery restarts Docker, and the agent has to come back to finish the recovery.
     restart: always
-    # A hand-over takes a second or two. The agent needs at most 30 s to stop.
+    # A handover normally takes a second or two, but the agent may need up to 30 s to stop.
     stop_grace_period: 40s
     volumes:
-      # init and join write here.
+      # The configuration and the cluster token, which init and join write.
       - /etc/holdfast:/etc/holdfast
       - /run/holdfast:/run/holdfast
       - /var/lib/holdfast:/var/lib/holdfast
       - /var/run/docker.sock:/var/run/docker.sock
-      # So that a heal does not restart a Docker whose daemon.json is broken.
+      # Lets Holdfast check daemon.json, so that it does not restart a Docker daemon that would fail to start.
       - /etc/docker:/etc/docker:ro
-      # So that a heal keeps the node's --listen-addr and --data-path-addr. With another data-root, change both paths.
+      # Lets a forced recovery preserve the node's --listen-addr and --data-path-addr. If Docker uses a different
+      # data-root, change both paths.
       - /var/lib/docker/swarm:/var/lib/docker/swarm:ro
-      # The host's certificates, for an alert URL with a private CA, and its time zone.
+      # The host's CA certificates, for an alert URL that uses a private CA, and the host's time zone.
       - /etc/ssl/certs:/etc/ssl/certs:ro
       - /etc/localtime:/etc/localtime:ro
       - /usr/share/zoneinfo:/usr/share/zoneinfo:ro

@@ -1,7 +1,9 @@
-# ansible-playbook -i INVENTORY holdfast.yml; see docs/how-to/ansible.md.
-- name: Holdfast, host by host
+# Installs or upgrades Holdfast. See docs/how-to/ansible.md.
+#
+#   ansible-playbook -i INVENTORY holdfast.yml
+- name: Install and configure Holdfast
   hosts: holdfast
-  # A host that fails ends the run.
+  # Work on one host at a time, so that a failure stops the run before it affects the next host.
   serial: 1
   become: true
   gather_facts: false

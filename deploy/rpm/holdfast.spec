@@ -1,4 +1,4 @@
-# The files are ready. Nothing may strip or repack them, because the start cache checks their sizes and times.
+# The files are prebuilt. Do not strip or repack them, because the AOT cache checks their sizes and timestamps.
 %global __os_install_post %{nil}
 %global _build_id_links none
 %global debug_package %{nil}
@@ -8,15 +8,19 @@
 Name: holdfast
 Version: %{holdfast_version}
 Release: 1
-Summary: One IP address that always points to a healthy server
+Summary: High-availability agent for Docker Swarm
 License: Apache-2.0
-# The Java inside is private: its libraries satisfy no other package.
+# The bundled Java runtime is private, so its libraries must not satisfy the dependencies of other packages.
 AutoReqProv: no
 Requires: %{holdfast_requires}
 
 %description
-A small agent runs on every host. It speaks VRRP, works beside keepalived and
-reads its configuration. It also heals a Docker Swarm that has lost its quorum.
+Holdfast runs on every host of a Docker Swarm. It uses VRRP to keep a virtual
+IP on one healthy host, and recovers the Swarm when it loses its quorum.
+
+Holdfast can import a keepalived configuration and take part in the same
+election as keepalived, so hosts can be migrated one at a time. Virtual IP
+failover also works without Docker.
 
 %install
 cp -a %{holdfast_root}/. %{buildroot}/
@@ -24,7 +28,8 @@ cp -a %{holdfast_root}/. %{buildroot}/
 %pre
 [ "$1" -gt 1 ] || exit 0
 /usr/lib/holdfast/lib/setup before-upgrade || :
-# rpm runs no script after a failed upgrade. So if rpm ends and the agent still waits for its start, systemd starts it.
+# rpm runs no scriptlet after a failed upgrade, which would leave the agent stopped. This transient unit waits for
+# rpm to exit, and starts the agent if the upgrade has not done so.
 ran=/run/holdfast.ran
 [ ! -e $ran ] || systemd-run --quiet --collect --description='Start Holdfast again if its upgrade fails' /bin/sh -c \
   "while [ -e $ran ] && [ -d /proc/$PPID ]; do sleep 0.1; done; if [ -e $ran ]; then rm $ran; systemctl start holdfast.service; fi" || :

@@ -1,4 +1,5 @@
-# nginx on every node, behind an address of its own.
+# Runs nginx on every Swarm node, behind a virtual IP that follows a healthy container. On a manager, run:
+#
 #   sudo holdfast address allow 192.168.1.80
 #   sudo ADDRESS=192.168.1.80 docker stack deploy -c stack.yaml site
 version: "3.8"
@@ -7,7 +8,7 @@ services:
     image: ${IMAGE:-nginx:alpine}
     hostname: "{{.Node.Hostname}}"
     labels:
-      holdfast.address: ${ADDRESS:?the allowed address}
+      holdfast.address: ${ADDRESS:?set ADDRESS to the virtual IP}
     ports:
       - { target: 80, published: 80, mode: host }
     configs:

@@ -1,11 +1,12 @@
-# Required: where the release is served, the folder of install.sh. It must be HTTPS, because that script runs as root.
+# Required. The URL of the release directory, which contains install.sh. It must use HTTPS, because the script runs
+# as root.
 holdfast_url: ""
-# Required: the virtual address, with or without a prefix. A host that has a configuration keeps it.
+# Required. The virtual IP, with or without a prefix length. It has no effect on hosts that are already configured.
 holdfast_vip: ""
-# Whether an installed Holdfast is upgraded to the release at holdfast_url.
+# Whether to upgrade an existing installation to the release at holdfast_url.
 holdfast_upgrade: false
-# All hosts of this cluster, also those outside --limit.
+# All hosts in the cluster, including those that --limit excludes from the run.
 holdfast_hosts: "{{ groups['holdfast'] }}"
-# More options for holdfast init and holdfast join, such as [--interface, eth1].
+# Extra arguments for "holdfast init" and "holdfast join", for example [--interface, eth1].
 holdfast_init_options: []
 holdfast_join_options: []

@@ -1,44 +1,44 @@
-- name: Check the play
+- name: Validate the variables and the play settings
   ansible.builtin.assert:
     that:
       - holdfast_url is match('https://')
       - holdfast_vip | length > 0
       - ansible_play_batch | length == 1
-    fail_msg: "Set holdfast_url to an https:// address, set holdfast_vip, and give the play serial: 1."
+    fail_msg: "Set holdfast_url to an https:// address, set holdfast_vip, and set serial: 1 on the play."
     quiet: true
 
-- name: Look for Holdfast
+- name: Check whether Holdfast is installed
   ansible.builtin.stat:
     path: /usr/lib/holdfast/bin/holdfast
   register: holdfast_installed
 
-# The same test as the unit's.
-- name: Look for a configuration
+# This is the same test as ExecCondition in holdfast.service.
+- name: Check whether Holdfast is configured
   ansible.builtin.command: grep -Eqs '^[[:space:]]*[^#[:space:]]' /etc/holdfast/holdfast.conf
   register: holdfast_configured
   check_mode: false
   changed_when: false
   failed_when: false
 
-- name: Install or upgrade
+- name: Install or upgrade Holdfast
   ansible.builtin.include_tasks: install.yml
   when: not holdfast_installed.stat.exists or holdfast_upgrade | bool
 
-- name: Found or join the cluster
+- name: Create or join the cluster
   ansible.builtin.include_tasks: join.yml
   when: holdfast_configured.rc != 0 and not ansible_check_mode
 
-- name: Start the agent
+- name: Start and enable the agent
   ansible.builtin.systemd:
     name: holdfast
     state: started
     enabled: true
   when: holdfast_installed.stat.exists or not ansible_check_mode
 
-- name: Go on only if this host works
+- name: Verify this host before continuing with the next
   when: not ansible_check_mode
   block:
-    - name: Wait until the agent has the address or hears who has it
+    - name: Wait until the agent is the MASTER or sees one
       ansible.builtin.command: holdfast status --json
       register: holdfast_status
       changed_when: false
@@ -48,8 +48,8 @@
       retries: 60
       delay: 2
 
-    # A package may leave the old agent running if the new one could not start.
-    - name: Check that the installed version is the one that runs
+    # The package leaves the old agent running if the new version would fail to start.
+    - name: Check that the agent is running the installed version
       ansible.builtin.command: holdfast version
       register: holdfast_version
       changed_when: false

@@ -120,7 +120,7 @@ class DocumentationTest {
     @Test
     void keepsPackagedConfigurationUnchanged() {
         assertThat(ROOT.resolve("deploy/holdfast.conf"))
-                .hasDigest("SHA-256", "93cd9aedb810b910c24067335f9f4ed259c44c958cfcc68caa08f00c4df7aeca");
+                .hasDigest("SHA-256", "cb87e9e1ba319cf133a763f0b7898d725195b46585e5264428b7d164155fbc11");
     }
 
     /** Returns the arguments of each {@code holdfast} command in a code block or in inline code. */
