@@ -29,7 +29,7 @@ public final class MetricReference {
                         () -> true)
                 .scrape();
         return Markdown.table(
-                List.of("metric", "labels", "type", "what it is"),
+                List.of("Metric", "Labels", "Type", "Description"),
                 FAMILY.matcher(scrape)
                         .results()
                         .filter(family -> family.group("name").startsWith(prefix))

@@ -25,17 +25,23 @@ import java.util.stream.Stream;
  * </ul>
  */
 public enum Action implements LabelledEnum {
-    /** Makes this node the only manager, after the quorum is lost. */
+    /** Forces a new cluster after the quorum is lost, which makes this node the only manager. */
     FORCE(Operation.Force.class, Scope.CLUSTER, new Limit(30, Duration.ZERO), Step.BEGINS, Risk.STOPS_TASKS),
 
     // After a force, and when a node returns.
-    /** Drains the lost nodes, and a node whose Docker is about to restart. */
+    /** Drains the lost nodes, or a node whose Docker daemon is about to be restarted. */
     DRAIN(Operation.Drain.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES, Risk.STOPS_TASKS),
-    /** Pauses a node with local data while it is away, or during a heal. Its tasks keep running. */
+    /**
+     * Pauses a node that has local data while it is unreachable or during a recovery, so that Swarm assigns it no new
+     * tasks. Its running tasks are not affected.
+     */
     PAUSE(Operation.Pause.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
-    /** Sets the Swarm's snapshot interval to 1 and back. The snapshot saves an election after the restart. */
+    /**
+     * Triggers a Raft snapshot by briefly setting the Swarm's snapshot interval to 1. The snapshot avoids an additional
+     * leader election after Docker restarts.
+     */
     SNAPSHOT(Operation.Snapshot.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
-    /** Restarts Docker on the host that has forced, and on a node that is cut off from the overlay networks. */
+    /** Restarts Docker on the host that forced a new cluster, or on a node that has lost its overlay networks. */
     RESTART_DOCKER(
             Operation.RestartDocker.class,
             Scope.CLUSTER,
@@ -43,20 +49,32 @@ public enum Action implements LabelledEnum {
             Step.CONTINUES,
             Risk.STOPS_TASKS,
             Risk.COSTS_A_VOTE),
-    /** Makes a drained or paused node active again, once its old tasks have ended. */
+    /** Reactivates a node that Holdfast drained or paused, once the node's old tasks have stopped. */
     ACTIVATE(Operation.Activate.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
-    /** Starts a container that the restart has left stopped, or that Docker tried before there was a leader. */
+    /**
+     * Starts a standalone container that was left stopped by a restart of Docker, or that Docker failed to start
+     * because the Swarm had no leader yet.
+     */
     START_CONTAINER(Operation.StartContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
-    /** Stops a stopped container that the restart has started, or a task that has outlived a leave. */
+    /**
+     * Stops a container that was not running until a restart of Docker started it, or a task that is still running
+     * after its node left the Swarm.
+     */
     STOP_CONTAINER(Operation.StopContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
-    /** Starts a service that healing has stopped, if Swarm does not, or whose name a restart of Docker has lost. */
+    /**
+     * Restarts a service that a recovery stopped and that Swarm does not start again, or a service whose name no longer
+     * resolves after a restart of Docker.
+     */
     START_SERVICE(
             Operation.StartService.class,
             Scope.DOCKER,
             new Limit(6, Duration.ofSeconds(10)),
             Step.CONTINUES,
             Risk.STARTS_TASKS),
-    /** Adds a constraint that every node meets, and removes it. Swarm then places the tasks that it left pending. */
+    /**
+     * Makes Swarm schedule tasks that are stuck in the pending state, by adding and then removing a constraint that
+     * every node satisfies.
+     */
     REQUEUE(
             Operation.Requeue.class,
             Scope.DOCKER,
@@ -65,35 +83,35 @@ public enum Action implements LabelledEnum {
             Risk.STARTS_TASKS),
 
     // The kernel.
-    /** Resets stalled connections to a manager that is back. */
+    /** Resets Docker's stalled TCP connections to a manager that is reachable again. */
     RECONNECT(Operation.Reconnect.class, Scope.KERNEL, Limit.perHour(20), Step.BEGINS),
-    /** Deletes a VXLAN link that Docker has left behind. */
+    /** Deletes a VXLAN interface that Docker has leaked, which would keep tasks on its network from starting. */
     REMOVE_LINK(Operation.RemoveLink.class, Scope.KERNEL, Limit.perHour(3), Step.BEGINS),
 
     // This node.
-    /** Takes a manager that has dropped out off the Swarm, to join again. */
+    /** Makes a manager that has dropped out of the cluster leave the Swarm, so that it can rejoin. */
     LEAVE(Operation.Leave.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.STOPS_TASKS, Risk.COSTS_A_VOTE),
-    /** Joins again. */
+    /** Joins the Swarm again after leaving it. */
     JOIN(Operation.Join.class, Scope.DOCKER, Limit.perHour(12), Step.CONTINUES),
-    /** Ends a join that hangs. */
+    /** Aborts an attempt to join the Swarm that is stuck. */
     ABORT_JOIN(Operation.AbortJoin.class, Scope.DOCKER, Limit.perHour(12), Step.CONTINUES),
-    /** Gives the new node the labels of the old one. */
+    /** Copies the labels and availability of a rejoined host's old node to its new node. */
     LABEL(Operation.Label.class, Scope.DOCKER, new Limit(10, Duration.ofSeconds(2)), Step.CONTINUES),
-    /** Connects a container to its overlay network again. */
+    /** Reconnects a container to its overlay network after its host has rejoined. */
     ATTACH(Operation.Attach.class, Scope.DOCKER, new Limit(10, Duration.ofSeconds(2)), Step.CONTINUES),
-    /** Only notes that the node is back. */
+    /** Records in the journal that a rejoin is complete. It changes nothing in Docker. */
     END_REJOIN(Operation.EndRejoin.class, Scope.DOCKER, Limit.perHour(6), Step.CONTINUES),
 
     // Other nodes.
-    /** Makes a worker of a manager that is gone. */
+    /** Demotes a manager that is gone to a worker, so that it no longer counts toward the quorum. */
     DEMOTE(Operation.Demote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
-    /** Removes the old entry of a node that has joined again. */
+    /** Removes the old node entry of a host that has rejoined the Swarm. */
     REMOVE(Operation.Remove.class, Scope.DOCKER, Limit.perHour(3), Step.BEGINS),
 
     // Data.
-    /** Ties services to the hosts with their data. */
+    /** Temporarily pins stateful services to the hosts that have their data. */
     PIN(Operation.Pin.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
-    /** Removes these pins. It takes its turn, because another host may be relying on them. */
+    /** Removes the temporary pins. This is coordinated across the cluster, because another host may rely on them. */
     UNPIN(Operation.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.CONTINUES),
     ;
 
