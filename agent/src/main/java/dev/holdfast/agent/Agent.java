@@ -58,11 +58,9 @@ import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.force.MastershipAdvice;
-import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.AddressTracking;
@@ -564,8 +562,7 @@ public final class Agent {
     private boolean canLeaveHealingToOthers() {
         return swarm.healer()
                 .map(Reconciler::world)
-                .filter(world ->
-                        MastershipAdvice.canLeaveHealingToOthers(world, Gate.isObserveOnly(Action.FORCE, world)))
+                .filter(world -> MastershipAdvice.canLeaveHealingToOthers(world))
                 .isPresent();
     }
 

@@ -9,7 +9,6 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.host.EnumDefaults;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import java.lang.foreign.Linker;
@@ -113,12 +112,12 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyGateEnforcesObservePolicy() {
+    void comparesWithObservePolicyOnlyInHealMode() {
         noClasses()
                 .that()
 
                 // The last two choose that policy in place of an unknown one.
-                .doNotBelongToAnyOf(Gate.class, HealMode.class, EffectiveSettings.class, EnumDefaults.class)
+                .doNotBelongToAnyOf(HealMode.class, EffectiveSettings.class, EnumDefaults.class)
                 .should()
                 .accessField(HealMode.class, "OBSERVE")
                 .check(MAIN_CLASSES);

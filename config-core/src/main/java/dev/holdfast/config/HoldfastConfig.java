@@ -2,7 +2,6 @@ package dev.holdfast.config;
 
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.config.SwarmConfig;
-import dev.holdfast.swarm.core.gate.Gate;
 import java.net.InetSocketAddress;
 import java.util.List;
 
@@ -37,7 +36,7 @@ public record HoldfastConfig(
     public boolean scriptsMayForce() {
         return vrrp.scriptsMayForce()
                 || !swarm.enabled()
-                || Gate.leavesForceToScripts(swarm.heal().mode());
+                || !swarm.heal().mode().repairsAutomatically();
     }
 
     /**

@@ -91,7 +91,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
 
     private static HealMode parsePolicy(String value) {
         return LabelledEnum.parse(HealMode.class, value)
-                .orElseThrow(() -> new IllegalArgumentException("the policy must be guarded or observe"));
+                .orElseThrow(() -> new IllegalArgumentException("the policy must be guarded, manual or observe"));
     }
 
     /** Parses the witnesses: the addresses that must be reachable before this host may heal the Swarm. */

@@ -352,7 +352,7 @@ class HoconLoaderTest {
             swarm.docker-host = "tcp://a:1"               | docker-host      | tcp://a:1 | MALFORMED    | unix:///PATH
             swarm.advertise-address = eth0                | advertise-address | eth0     | MALFORMED    | an address of this host
             swarm.advertise-address = "224.0.0.1"         | advertise-address | 224.0.0.1 | OUT_OF_RANGE | an address of this host
-            swarm.heal.policy = brave                     | heal.policy      | brave     | OUT_OF_RANGE | observe, guarded
+            swarm.heal.policy = brave                     | heal.policy      | brave     | OUT_OF_RANGE | observe, manual, guarded
             swarm.heal.hold = 30                          | heal.hold        | 30        | MALFORMED    | 100ms..1h
             swarm.heal.hold = 2h                          | heal.hold        | 2h        | OUT_OF_RANGE | 100ms..1h
             swarm.heal.witnesses = [router]               | witnesses[0]     | router    | MALFORMED    | IP address

@@ -10,7 +10,6 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.recovery.Recovery;
@@ -60,10 +59,10 @@ class ArchitectureTest {
     }
 
     @Test
-    void checksObservePolicyOnlyInGate() {
+    void comparesWithObservePolicyOnlyInHealMode() {
         noClasses()
                 .that()
-                .doNotBelongToAnyOf(Gate.class, HealMode.class)
+                .doNotBelongToAnyOf(HealMode.class)
                 .should()
                 .accessFieldWhere(DescribedPredicate.describe(
                         "it is OBSERVE", access -> access.getName().equals("OBSERVE")))

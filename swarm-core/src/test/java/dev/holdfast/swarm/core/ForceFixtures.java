@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.net.InetAddress;
 import java.util.List;
@@ -30,6 +31,6 @@ public final class ForceFixtures {
                 /* tasks= */ Set.of(),
                 pins,
                 /* hasUnnamedVolumes= */ false);
-        return new Plan.Act(force, Reason.QUORUM_LOST);
+        return new Plan.Act(force, Reason.QUORUM_LOST, RequiredPolicy.GUARDED);
     }
 }

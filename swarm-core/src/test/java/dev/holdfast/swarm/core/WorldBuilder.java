@@ -132,7 +132,7 @@ public final class WorldBuilder {
                         /* lastLogIndex= */ 0),
                 AgentReport.Containers.EMPTY,
                 new AgentReport.Healing(
-                        /* observeOnly= */ false,
+                        HealMode.GUARDED,
                         Optional.ofNullable(intent),
                         /* blocker= */ Optional.empty(),
                         /* foreignForce= */ Optional.empty(),

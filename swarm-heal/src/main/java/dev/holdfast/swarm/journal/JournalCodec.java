@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -168,7 +169,8 @@ final class JournalCodec {
             // replaces its entry, the agent stopped during the operation, and the result is unknown.
             return Optional.of(new ActionHistory.Entry(
                     HexFormat.fromHexDigitsToLong(line.path("id").asText()),
-                    new Plan.Act(operation, reason),
+                    // The required policy is not journaled, because an entry is never proposed again.
+                    new Plan.Act(operation, reason, RequiredPolicy.ANY),
                     toTimestamp(line.path("begun").asText(at), now, newest),
                     toTimestamp(at, now, newest),
                     result.filter(recorded -> recorded != Result.RUNNING).orElse(Result.UNKNOWN),

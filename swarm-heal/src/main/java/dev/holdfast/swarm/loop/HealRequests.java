@@ -160,7 +160,8 @@ public final class HealRequests {
         World current = world.get().update(new Observation.OperatorRequested(OperatorRequest.HEAL));
         Plan plan = decide(current);
         List<Plan> overridden = new ArrayList<>(ForceConditions.findOverriddenObjections(current));
-        if (Gate.isObserveOnly(Action.FORCE, current)) {
+        // Under the policy manual, the request overrides nothing: it is the intended way to recover.
+        if (!current.policy().repairsAutomatically()) {
             overridden.add(new Plan.Refuse(Reason.POLICY_OBSERVE));
         }
         return new Preview(current, plan, plan instanceof Plan.Act ? overridden : List.of());
@@ -209,8 +210,10 @@ public final class HealRequests {
     /** Handles a MASTER's request to heal in its place. All other conditions for a force still apply. */
     PeerReply handlePeerRequest(String requester) {
         World current = world.get();
-        if (Gate.isObserveOnly(Action.FORCE, current) || !HealerSelection.mayRequestHeal(requester, current)) {
-            return PeerReply.refused(Reason.POLICY_OBSERVE);
+        Optional<Reason> policyObjection =
+                current.policy().reasonNotToForce().or(() -> HealerSelection.checkRequester(requester, current));
+        if (policyObjection.isPresent()) {
+            return PeerReply.refused(policyObjection.get());
         }
         boolean alreadyForcing =
                 current.history().announcedAction(current.now()).equals(Optional.of(Action.FORCE));

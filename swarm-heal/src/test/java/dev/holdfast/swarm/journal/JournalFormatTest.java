@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
@@ -33,7 +34,8 @@ import org.junit.jupiter.api.Test;
  * or {@code end} writes one line about an operation. Notes and decisions are lines for operators.
  */
 class JournalFormatTest {
-    private static final Plan.Act DEMOTION = new Plan.Act(new Operation.Demote("m3"), Reason.OLD_ENTRY, "detail");
+    private static final Plan.Act DEMOTION =
+            new Plan.Act(new Operation.Demote("m3"), Reason.OLD_ENTRY, RequiredPolicy.AT_LEAST_MANUAL, "detail");
 
     private final InMemoryStateFolder folder = new InMemoryStateFolder();
     private final FakeClock clock = new FakeClock();
@@ -46,7 +48,8 @@ class JournalFormatTest {
     void keepsFormatOfEveryOperation() throws IOException {
         List<ActionHistory.Entry> written = new ArrayList<>();
         for (Action action : Action.values()) {
-            Plan.Act act = new Plan.Act(samples.create(action.operationType()), Reason.OPERATOR_REQUEST);
+            Plan.Act act =
+                    new Plan.Act(samples.create(action.operationType()), Reason.OPERATOR_REQUEST, RequiredPolicy.ANY);
             long id = written.size();
             ActionHistory.Entry started = journal.begin(id, act);
             clock.advance(Duration.ofSeconds(1));

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
@@ -49,7 +50,8 @@ class JournalTest {
     private static final int ROTATION_BYTES = 1 << 20;
 
     /** The sample operation. Its umlaut lets a truncation fall within a UTF-8 character. */
-    private static final Plan.Act DEMOTION = new Plan.Act(new Operation.Demote("Zürich"), Reason.OLD_ENTRY);
+    private static final Plan.Act DEMOTION =
+            new Plan.Act(new Operation.Demote("Zürich"), Reason.OLD_ENTRY, RequiredPolicy.ANY);
 
     @TempDir
     Path directory;
@@ -227,8 +229,11 @@ class JournalTest {
     @Test
     void losesOnlyTheCorruptedLine() throws IOException {
         int lineCount = 6;
-        Plan.Act withJsonInDetail =
-                new Plan.Act(DEMOTION.operation(), DEMOTION.reason(), "a \"quoted\" {\"at\": detail}\nof two lines");
+        Plan.Act withJsonInDetail = new Plan.Act(
+                DEMOTION.operation(),
+                DEMOTION.reason(),
+                RequiredPolicy.ANY,
+                "a \"quoted\" {\"at\": detail}\nof two lines");
         Random random = new Random(1);
         for (int round = 0; round < 500; round++) {
             InMemoryStateFolder files = new InMemoryStateFolder();

@@ -19,6 +19,7 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Query;
@@ -238,7 +239,9 @@ class JoinAccessTest {
                 new Operation.Label("m9", "m1"),
                 new Operation.Attach(setup.attachments().getFirst()),
                 new Operation.EndRejoin())) {
-            fixture.reconciler.journal().begin(operation.hashCode(), new Plan.Act(operation, Reason.REJOINING));
+            fixture.reconciler
+                    .journal()
+                    .begin(operation.hashCode(), new Plan.Act(operation, Reason.REJOINING, RequiredPolicy.ANY));
             ActionHistory history =
                     fixture.restart().runSeconds(1).reconciler.world().history();
             assertThat(history.lastExecuted(operation.action()).map(ActionHistory.Entry::operation))

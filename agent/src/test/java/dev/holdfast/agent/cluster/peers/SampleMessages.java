@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.AllowedAddress;
@@ -124,7 +125,7 @@ final class SampleMessages {
         var superseded = new ForceReport.Superseded(
                 "cube03", /* quorumHadLeader= */ true, /* droppedCount= */ Optional.of(1), List.of(change));
         return new AgentReport.Healing(
-                /* observeOnly= */ true,
+                HealMode.MANUAL,
                 Optional.of(Action.FORCE),
                 Optional.of(Reason.AUTOLOCK),
                 Optional.of(new ForeignForce("cube02", EPOCH_SECOND)),

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -160,7 +161,7 @@ class OperationEventsTest {
     }
 
     private void addToJournal(int id, Operation operation, Result result) {
-        Plan.Act plan = new Plan.Act(operation, Reason.QUORUM_LOST);
+        Plan.Act plan = new Plan.Act(operation, Reason.QUORUM_LOST, RequiredPolicy.GUARDED);
         world = world.update(new Observation.ActionRecorded(
                 ActionHistory.Entry.begin(id, plan, now).end(result, "", now)));
     }

@@ -1,25 +1,40 @@
 package dev.holdfast.swarm.core.config;
 
 import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.Reason;
+import java.util.Optional;
 
 /**
- * The setting {@code swarm.heal.policy}, which decides whether the agent repairs the Swarm or only reports what
- * it would do.
+ * The setting {@code swarm.heal.policy}, which decides what the agent may do without an operator's request. The gate
+ * enforces it by comparing it with the {@code RequiredPolicy} of each proposed action.
  */
 public enum HealMode implements LabelledEnum {
-    /** Never acts; reports what {@link #GUARDED} would have done. */
+    /** Starts no repair, and only reports what {@link #GUARDED} would have done. */
     OBSERVE,
+    /** Makes all protective repairs, but forces a new cluster only when an operator runs {@code holdfast heal now}. */
+    MANUAL,
     /**
-     * Repairs the Swarm, but forces a new cluster only if every {@link Witness} responds, which shows that this host
-     * is not isolated. This is the default.
+     * Makes all protective repairs, and forces a new cluster after a quorum loss if every {@link Witness} responds,
+     * which shows that this host is not isolated. This is the default.
      */
     GUARDED;
 
-    /**
-     * Returns whether Holdfast repairs automatically. Use this only to word messages; the {@code Gate} enforces the
-     * policy.
-     */
+    /** Returns whether the agent starts protective repairs, such as pausing a lost node or rejoining a manager. */
     public boolean repairsAutomatically() {
         return this != OBSERVE;
+    }
+
+    /** Returns whether the agent may force a new cluster, or ask another agent to, without an operator's request. */
+    public boolean forcesAutomatically() {
+        return reasonNotToForce().isEmpty();
+    }
+
+    /** Returns the reason with which this policy rules out an automatic forced recovery, or empty if it allows one. */
+    public Optional<Reason> reasonNotToForce() {
+        return switch (this) {
+            case OBSERVE -> Optional.of(Reason.POLICY_OBSERVE);
+            case MANUAL -> Optional.of(Reason.POLICY_MANUAL);
+            case GUARDED -> Optional.empty();
+        };
     }
 }

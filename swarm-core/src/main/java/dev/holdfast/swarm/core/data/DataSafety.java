@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
@@ -137,8 +138,11 @@ public final class DataSafety {
         if (pins.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(
-                new Plan.Act(new Operation.Pin(pins), Reason.KEEP_WITH_DATA, Operation.ServicePin.describe(pins)));
+        return Optional.of(new Plan.Act(
+                new Operation.Pin(pins),
+                Reason.KEEP_WITH_DATA,
+                RequiredPolicy.ANY,
+                Operation.ServicePin.describe(pins)));
     }
 
     /**

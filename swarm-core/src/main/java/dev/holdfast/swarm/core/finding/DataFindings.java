@@ -12,8 +12,6 @@ import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.data.DataRisk;
 import dev.holdfast.swarm.core.data.PinCandidate;
-import dev.holdfast.swarm.core.gate.Gate;
-import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.recovery.PauseNodeRule;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
@@ -120,7 +118,7 @@ public final class DataFindings {
 
     private static List<Finding> checkUnguardedNodes(World world, TaskMap taskMap) {
         return world.nodes().stream()
-                .filter(node -> Gate.isObserveOnly(Action.FORCE, world) && node.state() == NodeState.DOWN)
+                .filter(node -> !world.policy().repairsAutomatically() && node.state() == NodeState.DOWN)
                 .filter(node -> PauseNodeRule.isUnguarded(node, world))
                 .map(node -> new Finding(
                         FindingCode.RETURN_UNGUARDED,

@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.StoppedTasks;
 import dev.holdfast.swarm.core.world.Query;
@@ -48,7 +49,8 @@ final class ForcePlanner {
                 StoppedTasks.localTaskIds(world),
                 DataSafety.pinsForForce(world),
                 hasUnnamedVolumes);
-        return new Plan.Act(force, reason, evidence + "; advertising " + address.getHostAddress());
+        RequiredPolicy requiredPolicy = reason == Reason.OPERATOR_REQUEST ? RequiredPolicy.ANY : RequiredPolicy.GUARDED;
+        return new Plan.Act(force, reason, requiredPolicy, evidence + "; advertising " + address.getHostAddress());
     }
 
     private static int ownRaftPort(World world) {

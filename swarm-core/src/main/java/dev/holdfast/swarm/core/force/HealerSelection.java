@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  * </ol>
  *
  * <p>A survivor is a manager that still runs, but has no leader. A substitute is the delegate of a MASTER that cannot
- * heal. In observe mode, an agent only reports what it would do.
+ * heal. Under the policies {@code observe} and {@code manual}, an agent neither delegates nor accepts a request.
  */
 public final class HealerSelection {
 
@@ -67,19 +67,20 @@ public final class HealerSelection {
         }
         return world.responsibilities().peerRequests().stream()
                 .filter(request -> request.value().request() instanceof PeerRequest.Heal
-                        && mayRequestHeal(request.value().agent(), world))
+                        && checkRequester(request.value().agent(), world).isEmpty())
                 .map(Timed::unchangedSince)
                 .min(Timestamp::compareTo);
     }
 
     /**
-     * Returns whether the agent's request to heal is valid. An agent in observe mode must not make another host act.
+     * Returns the reason, if any, to reject the agent's request to heal. An agent whose policy rules out an automatic
+     * forced recovery must not cause one on another host.
      */
-    public static boolean mayRequestHeal(String agent, World world) {
+    public static Optional<Reason> checkRequester(String agent, World world) {
         return world.peers()
                 .findByName(agent)
-                .filter(host -> !host.report().healing().observeOnly())
-                .isPresent();
+                .map(host -> host.report().healing().policy().reasonNotToForce())
+                .orElse(Optional.of(Reason.STALE_EVIDENCE));
     }
 
     /** Returns the agent that this host asks to heal: a substitute, or else the survivor with a newer Raft state. */
@@ -130,7 +131,7 @@ public final class HealerSelection {
     private static boolean isAbleToForce(AgentReport report) {
         return report.isIn(SwarmState.NO_LEADER)
                 && report.healing().blocker().isEmpty()
-                && !report.healing().observeOnly();
+                && report.healing().policy().forcesAutomatically();
     }
 
     /** Returns whether the other agent is a MASTER that may heal and has lost its leader too. */

@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * Advises VRRP on whether a host without a Swarm leader should become MASTER. Normally the MASTER heals a lost quorum,
  * so such a host may have to hold the virtual addresses (VIPs), but should not take them from a host that has a leader.
- * In observe mode, an agent does not heal, and only reports what it would do.
+ * Under the policies {@code observe} and {@code manual}, becoming MASTER would not let this host heal.
  */
 public final class MastershipAdvice {
     /** How long a newly started agent waits for the first report of another agent. */
@@ -19,11 +19,10 @@ public final class MastershipAdvice {
 
     /**
      * Returns whether this host need not become MASTER in order to heal, because another agent reports a leader or
-     * is a MASTER that can heal. A MASTER never relies on another MASTER, or both could step back.
-     *
-     * @param observeOnly whether this host is in observe mode; then the other MASTER need not be able to heal
+     * is a MASTER that can heal. A MASTER never relies on another MASTER, or both could step back. If this
+     * host's policy rules out an automatic forced recovery, the other MASTER need not be able to heal either.
      */
-    public static boolean canLeaveHealingToOthers(World world, boolean observeOnly) {
+    public static boolean canLeaveHealingToOthers(World world) {
         if (!world.persistentState().everInSwarm()) {
             // This host has no cluster id to filter by, so a leader of any cluster counts.
             return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().anyMatch(AgentReport::seesLeader);
@@ -35,7 +34,7 @@ public final class MastershipAdvice {
         return !world.responsibilities().isMaster()
                 && others.stream()
                         .filter(AgentReport::runsWithoutLeader)
-                        .anyMatch(report -> observeOnly ? report.master() : report.mayHeal());
+                        .anyMatch(report -> world.policy().forcesAutomatically() ? report.mayHeal() : report.master());
     }
 
     /** Returns whether this host, which has no Swarm leader, should leave the VIPs with their current MASTER. */

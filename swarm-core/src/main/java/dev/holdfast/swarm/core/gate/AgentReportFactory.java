@@ -8,7 +8,6 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.force.HealBlockers;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.recovery.NodeReturn;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
@@ -84,7 +83,7 @@ public final class AgentReportFactory {
 
     private static AgentReport.Healing healing(World world) {
         return new AgentReport.Healing(
-                Gate.isObserveOnly(Action.FORCE, world),
+                world.policy(),
                 world.history().announcedAction(world.now()),
                 HealBlockers.findReasonToDelegate(world),
                 world.persistentState().foreignForce(),

@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
@@ -74,8 +73,8 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         DATA,
         /** No other host is executing a cluster-wide action. */
         TURN,
-        /** The policy is not {@code observe}. Checked late, so that "would act" means that the action is safe. */
-        OBSERVE,
+        /** The policy allows the action. Checked late, so that "would act" means that the action is safe. */
+        POLICY,
         /** The peers whose cooperation the action needs have agreed. */
         CONSENT
     }
@@ -121,7 +120,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
             case QUORUM -> checkQuorum(proposal, world);
             case DATA -> DataSafety.checkAction(proposal, world);
             case TURN -> byOperator ? Optional.empty() : checkTurn(proposal, world);
-            case OBSERVE -> byOperator ? Optional.empty() : checkPolicy(proposal, world);
+            case POLICY -> checkPolicy(proposal, world);
             case CONSENT -> checkConsent(proposal, rule, world);
         };
     }
@@ -176,30 +175,6 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         return stale;
     }
 
-    /** Some actions continue this host's own heal, but begin a procedure if they have one of these reasons. */
-    private static boolean isObserveOnly(Plan.Act proposal, World world) {
-        boolean beginsProcedure = Set.of(
-                        Reason.OVERLAY_SPLIT,
-                        Reason.STARTED_TOO_EARLY,
-                        Reason.NODE_ABSENT,
-                        Reason.HEARTBEAT_UNCERTAIN,
-                        Reason.TASK_EVICTED,
-                        Reason.TASK_STRANDED,
-                        Reason.NAME_LOST)
-                .contains(proposal.reason());
-        return isObserveOnly(beginsProcedure ? Action.FORCE : proposal.action(), world);
-    }
-
-    /** Returns whether the policy lets the agent only report the action, not execute it. */
-    public static boolean isObserveOnly(Action action, World world) {
-        return action.step() == Action.Step.BEGINS && world.config().heal().mode() == HealMode.OBSERVE;
-    }
-
-    /** Returns whether, under this policy, a user's script may force a new cluster instead of the agent. */
-    public static boolean leavesForceToScripts(HealMode configuredPolicy) {
-        return configuredPolicy == HealMode.OBSERVE;
-    }
-
     /** Returns whether the proposal is already journaled as running, which means that this is the final check. */
     private static boolean isFinalCheck(Plan.Act proposal, World world) {
         return world.history()
@@ -245,7 +220,9 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     }
 
     private static Optional<Plan> checkPolicy(Plan.Act proposal, World world) {
-        return isObserveOnly(proposal, world) ? Optional.of(new Plan.WouldAct(proposal)) : Optional.empty();
+        return proposal.requiredPolicy().isMetBy(world.policy())
+                ? Optional.empty()
+                : Optional.of(new Plan.WouldAct(proposal));
     }
 
     private static Optional<Plan> checkQuorum(Plan.Act proposal, World world) {

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Comparator;
@@ -105,7 +106,7 @@ public record AgentReport(
     /**
      * The state of the agent's healer.
      *
-     * @param observeOnly whether the agent only reports what it would do
+     * @param policy the agent's policy, which can differ from host to host
      * @param intent the action that the agent is running on the cluster or has just run, for which other agents wait
      * @param blocker the reason, if any, why the agent could not heal now
      * @param foreignForce the last known force that no agent made
@@ -114,7 +115,7 @@ public record AgentReport(
      * @param needsRestart whether this worker waits to be drained, so that it can restart a Docker that has lost its gossip
      */
     public record Healing(
-            boolean observeOnly,
+            HealMode policy,
             Optional<Action> intent,
             Optional<Reason> blocker,
             Optional<ForeignForce> foreignForce,
@@ -122,7 +123,7 @@ public record AgentReport(
             Set<String> awaitingGossip,
             boolean needsRestart) {
         public static final Healing INITIAL = new Healing(
-                /* observeOnly= */ false,
+                HealMode.GUARDED,
                 /* intent= */ Optional.empty(),
                 /* blocker= */ Optional.empty(),
                 /* foreignForce= */ Optional.empty(),
@@ -134,7 +135,7 @@ public record AgentReport(
     /** Returns the stand-in for a report that can't be decoded. It tells only that the agent is alive. */
     public static AgentReport notUnderstood(String agent) {
         Healing blocked = new Healing(
-                /* observeOnly= */ false,
+                HealMode.GUARDED,
                 /* intent= */ Optional.empty(),
                 Optional.of(Reason.AGENT_NOT_UNDERSTOOD),
                 /* foreignForce= */ Optional.empty(),
@@ -180,8 +181,10 @@ public record AgentReport(
         return swarm.state().filter(SwarmState::isOutOfOrder).isPresent();
     }
 
-    /** Returns whether the agent is a MASTER that is allowed and able to heal the Swarm. */
+    /** Returns whether the agent is a MASTER that is allowed and able to force a new cluster by itself. */
     public boolean mayHeal() {
-        return master && !healing.observeOnly() && healing.blocker().isEmpty();
+        return master
+                && healing.policy().forcesAutomatically()
+                && healing.blocker().isEmpty();
     }
 }

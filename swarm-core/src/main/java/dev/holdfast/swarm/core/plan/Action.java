@@ -127,9 +127,9 @@ public enum Action implements LabelledEnum {
 
     /** The position of an action in a multi-step procedure. */
     public enum Step {
-        /** The action starts a procedure. The {@code observe} policy suppresses it. */
+        /** The action starts a procedure. */
         BEGINS,
-        /** The action continues a started procedure, so it runs even after a switch to {@code observe}. */
+        /** The action usually continues a started procedure, so it is retried sooner, and a failure is reported. */
         CONTINUES
     }
 

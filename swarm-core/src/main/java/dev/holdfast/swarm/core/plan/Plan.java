@@ -96,14 +96,19 @@ public sealed interface Plan {
         }
     }
 
-    /** An operation to execute. A rule returns it as a proposal; once the gate returns it, it may run. */
-    record Act(Operation operation, Reason reason, Optional<String> detail) implements Plan {
-        public Act(Operation operation, Reason reason) {
-            this(operation, reason, Optional.empty());
+    /**
+     * An operation to execute. A rule returns it as a proposal; once the gate returns it, it may run.
+     *
+     * @param requiredPolicy the policy under which the operation may run; deliberately without a default
+     */
+    record Act(Operation operation, Reason reason, RequiredPolicy requiredPolicy, Optional<String> detail)
+            implements Plan {
+        public Act(Operation operation, Reason reason, RequiredPolicy requiredPolicy) {
+            this(operation, reason, requiredPolicy, Optional.empty());
         }
 
-        public Act(Operation operation, Reason reason, String detail) {
-            this(operation, reason, Optional.of(detail));
+        public Act(Operation operation, Reason reason, RequiredPolicy requiredPolicy, String detail) {
+            this(operation, reason, requiredPolicy, Optional.of(detail));
         }
 
         public Action action() {
@@ -120,7 +125,7 @@ public sealed interface Plan {
         }
     }
 
-    /** The action that would run now if the policy were not {@code observe}. */
+    /** The action that would run now if the configured policy met its {@link RequiredPolicy}. */
     record WouldAct(Act act) implements Plan {
 
         @Override

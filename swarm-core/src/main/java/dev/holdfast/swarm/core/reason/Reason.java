@@ -121,6 +121,8 @@ public enum Reason implements LabelledEnum {
     STATE_NOT_SAVED("the state directory cannot be read or written"),
     /** The policy is {@link HealMode#OBSERVE}. An operator can still heal by hand. */
     POLICY_OBSERVE("the policy is observe, which never acts"),
+    /** The policy is {@link HealMode#MANUAL}, so a forced recovery waits for an operator. */
+    POLICY_MANUAL("the policy is manual, so a forced recovery waits for holdfast heal now"),
     /** A reload of the configuration has cancelled an operator's request to heal. */
     OPERATOR_REQUEST_CANCELLED("the configuration or the policy has changed since the order"),
 

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.NodeTimers;
@@ -44,7 +45,8 @@ public final class ActivateNodeRule implements Rule {
             if (wait.isPresent()) {
                 planWithoutAction = wait.get();
             } else {
-                actions.add(new Plan.Act(new Operation.Activate(node.id()), Reason.OLD_TASKS_ENDED, node.name()));
+                actions.add(new Plan.Act(
+                        new Operation.Activate(node.id()), Reason.OLD_TASKS_ENDED, RequiredPolicy.ANY, node.name()));
             }
         }
         return actions.isEmpty() ? planWithoutAction : Rule.firstWithinLimit(actions, world);
@@ -76,7 +78,7 @@ public final class ActivateNodeRule implements Rule {
     /** Only the node's own agent can restart its Docker. In a container, that agent is away during the restart. */
     private static boolean awaitsRestart(SwarmNode node, World world) {
         boolean hasAgent = NodeReturn.findReport(node, world)
-                        .filter(report -> !report.healing().observeOnly())
+                        .filter(report -> report.healing().policy().repairsAutomatically())
                         .isPresent()
                 || NodeReturn.findAgent(node, world)
                         .flatMap(agent -> agent.report().healing().intent())

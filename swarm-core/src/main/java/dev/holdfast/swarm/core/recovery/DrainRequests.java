@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.ActionHistory;
@@ -90,7 +91,9 @@ public final class DrainRequests {
                 .flatMap(node -> runningTasks(node, world))
                 .map(SwarmTask::id)
                 .collect(Collectors.toSet());
-        return nodes.isEmpty() ? Plan.nothingToDo() : RecoverRule.planDrain(nodes, tasks, Reason.OVERLAY_SPLIT);
+        return nodes.isEmpty()
+                ? Plan.nothingToDo()
+                : RecoverRule.planDrain(nodes, tasks, Reason.OVERLAY_SPLIT, RequiredPolicy.AT_LEAST_MANUAL);
     }
 
     private static Stream<SwarmTask> runningTasks(SwarmNode node, World world) {

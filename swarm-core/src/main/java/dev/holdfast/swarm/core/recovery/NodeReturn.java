@@ -56,7 +56,7 @@ public final class NodeReturn {
     static boolean needsRestart(SwarmNode node, World world) {
         return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                         .filter(report -> report.healing().needsRestart()
-                                && !report.healing().observeOnly())
+                                && report.healing().policy().repairsAutomatically())
                         .anyMatch(report ->
                                 report.isFromNode(node.id()) && world.peers().isAt(report.agent(), node.hostAddress()))
                 && !isLeftToLeader(world);

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.data.DataRisk;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.TaskMap;
@@ -39,6 +40,7 @@ public final class PauseNodeRule implements Rule {
         return new Plan.Act(
                 new Operation.Pause(nodes.stream().map(SwarmNode::id).toList()),
                 findReason(nodes.getFirst(), world).orElseThrow(),
+                RequiredPolicy.AT_LEAST_MANUAL,
                 Excerpt.join(", ", nodes.stream().map(SwarmNode::name).toList()));
     }
 

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.PollRequest;
@@ -45,9 +46,15 @@ public final class RecoverRule implements Rule {
             return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
         }
         return switch (recovery.phase()) {
-            case DRAIN -> planDrain(recovery.nodesToDrain(), StoppedTasks.localTaskIds(world), Reason.RECOVERING);
-            case PAUSE -> new Plan.Act(new Operation.Pause(recovery.nodesToPause()), Reason.OLD_TASKS_RUN);
-            case SNAPSHOT -> new Plan.Act(new Operation.Snapshot(), Reason.RECOVERING);
+            case DRAIN ->
+                planDrain(
+                        recovery.nodesToDrain(),
+                        StoppedTasks.localTaskIds(world),
+                        Reason.RECOVERING,
+                        RequiredPolicy.ANY);
+            case PAUSE ->
+                new Plan.Act(new Operation.Pause(recovery.nodesToPause()), Reason.OLD_TASKS_RUN, RequiredPolicy.ANY);
+            case SNAPSHOT -> new Plan.Act(new Operation.Snapshot(), Reason.RECOVERING, RequiredPolicy.ANY);
             case RESTART -> {
                 Plan restart = planRestart(recovery, world);
                 yield wouldRestartCostQuorum(world) ? planRequestedDrainOr(restart, world) : restart;
@@ -73,10 +80,12 @@ public final class RecoverRule implements Rule {
     }
 
     /** Returns a drain that records the tasks it stops, so that their services can be started again afterwards. */
-    static Plan planDrain(List<SwarmNode> nodes, Set<String> stoppedTaskIds, Reason reason) {
+    static Plan planDrain(
+            List<SwarmNode> nodes, Set<String> stoppedTaskIds, Reason reason, RequiredPolicy requiredPolicy) {
         return new Plan.Act(
                 new Operation.Drain(nodes.stream().map(SwarmNode::id).toList(), stoppedTaskIds),
                 reason,
+                requiredPolicy,
                 Excerpt.join(", ", nodes.stream().map(SwarmNode::name).toList()));
     }
 
@@ -86,7 +95,7 @@ public final class RecoverRule implements Rule {
         if (tasksAreStopping && world.now().isBefore(stopDeadline)) {
             return new Plan.Wait(Reason.OLD_TASKS_RUN, stopDeadline);
         }
-        return restartDocker(world, Reason.RECOVERING);
+        return restartDocker(world, Reason.RECOVERING, RequiredPolicy.ANY);
     }
 
     /**
@@ -123,7 +132,7 @@ public final class RecoverRule implements Rule {
      * Returns the restart action, or the reason to wait or refuse. The action records the standalone containers, so
      * that their state can be restored afterwards.
      */
-    static Plan restartDocker(World world, Reason reason) {
+    static Plan restartDocker(World world, Reason reason, RequiredPolicy requiredPolicy) {
         List<StandaloneContainer> containers =
                 world.successfulResult(new Query.ListStandaloneContainers()).orElse(null);
         DaemonInfo daemon = world.successfulResult(new Query.InspectDaemon()).orElse(null);
@@ -134,7 +143,7 @@ public final class RecoverRule implements Rule {
                 .filter(container -> container.shouldRun() || container.startsWithDaemon())
                 .toList();
         Operation restart = new Operation.RestartDocker(StoppedTasks.localTaskIds(world), affected, daemon.runId());
-        return Recovery.checkRestartable(world).orElse(new Plan.Act(restart, reason));
+        return Recovery.checkRestartable(world).orElse(new Plan.Act(restart, reason, requiredPolicy));
     }
 
     /** Returns the queries whose results {@link #restartDocker} needs. */

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -45,7 +46,7 @@ public final class RejoinGossipRule implements Rule {
         if (!needsNoDrain(world) && findHealerMissingFromGossip(world).isEmpty()) {
             return Plan.nothingToDo();
         }
-        return RecoverRule.restartDocker(world, Reason.OVERLAY_SPLIT);
+        return RecoverRule.restartDocker(world, Reason.OVERLAY_SPLIT, RequiredPolicy.AT_LEAST_MANUAL);
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
@@ -35,10 +36,16 @@ public final class RequeueTasksRule implements Rule {
             boolean mayResumeUpdate = service.updating() && tasks.stream().anyMatch(SwarmTask::isRunning);
             if (service.template().constraints().contains(SwarmService.REQUEUE_CONSTRAINT)) {
                 actions.add(new Plan.Act(
-                        new Operation.Requeue(service.id(), false), Reason.TASKS_REQUEUED, service.name()));
+                        new Operation.Requeue(service.id(), false),
+                        Reason.TASKS_REQUEUED,
+                        RequiredPolicy.ANY,
+                        service.name()));
             } else if (!mayResumeUpdate && NodeReturn.isStranded(service, tasks, world)) {
-                actions.add(
-                        new Plan.Act(new Operation.Requeue(service.id(), true), Reason.TASK_STRANDED, service.name()));
+                actions.add(new Plan.Act(
+                        new Operation.Requeue(service.id(), true),
+                        Reason.TASK_STRANDED,
+                        RequiredPolicy.AT_LEAST_MANUAL,
+                        service.name()));
             }
         }
         // Neither a refusal nor the wait before a removal may hold up another service.

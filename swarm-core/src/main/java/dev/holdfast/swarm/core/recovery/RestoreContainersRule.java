@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
@@ -38,7 +39,10 @@ public final class RestoreContainersRule implements Rule {
                     && hasJustFoundLeader(world)
                     && !Recovery.isInProgress(world)) {
                 actions.addLast(new Plan.Act(
-                        new Operation.StartContainer(current.id()), Reason.STARTED_TOO_EARLY, current.name()));
+                        new Operation.StartContainer(current.id()),
+                        Reason.STARTED_TOO_EARLY,
+                        RequiredPolicy.AT_LEAST_MANUAL,
+                        current.name()));
             }
             if (previous == null || previous.shouldRun() == current.running()) {
                 continue;
@@ -46,12 +50,18 @@ public final class RestoreContainersRule implements Rule {
             if (current.running()) {
                 // Stops come first, because the container may occupy a service's port or volume.
                 actions.addFirst(new Plan.Act(
-                        new Operation.StopContainer(current.id()), Reason.CHANGED_BY_RESTART, current.name()));
+                        new Operation.StopContainer(current.id()),
+                        Reason.CHANGED_BY_RESTART,
+                        RequiredPolicy.ANY,
+                        current.name()));
             } else if (current.startedAt().equals(previous.startedAt()) && !Recovery.isInProgress(world)) {
                 // An unchanged start time shows that the container has not run since the restart; otherwise it was
                 // stopped on purpose or has exited. A start can block for 20 s, so the node's recovery finishes first.
                 actions.addLast(new Plan.Act(
-                        new Operation.StartContainer(current.id()), Reason.CHANGED_BY_RESTART, current.name()));
+                        new Operation.StartContainer(current.id()),
+                        Reason.CHANGED_BY_RESTART,
+                        RequiredPolicy.ANY,
+                        current.name()));
             }
         }
         return Rule.firstWithinLimit(actions, world);

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.PollRequest;
@@ -51,9 +52,16 @@ public final class StartServiceRule implements Rule {
                     .anyMatch(stop -> Recovery.isStartDue(service, stop.getValue(), world));
             if (startDue && StoppedTasks.mayStart(service, tasks, stoppedBy.keySet())) {
                 actions.add(new Plan.Act(
-                        new Operation.StartService(service.id()), Reason.STOPPED_BY_FORCE, service.name()));
+                        new Operation.StartService(service.id()),
+                        Reason.STOPPED_BY_FORCE,
+                        RequiredPolicy.ANY,
+                        service.name()));
             } else if (unbound.contains(service) && !service.updating()) {
-                actions.add(new Plan.Act(new Operation.StartService(service.id()), Reason.NAME_LOST, service.name()));
+                actions.add(new Plan.Act(
+                        new Operation.StartService(service.id()),
+                        Reason.NAME_LOST,
+                        RequiredPolicy.AT_LEAST_MANUAL,
+                        service.name()));
             }
         }
 

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.PollRequest;
@@ -39,7 +40,7 @@ public final class UnpinRule implements Rule {
         // Own and foreign pins have different grace periods, so one action never mixes them.
         List<Operation.ServicePin> pins = ownPins.isEmpty() ? removablePins : ownPins;
         Reason reason = ownPins.isEmpty() ? Reason.PIN_LEFT_OVER : Reason.PIN_NO_LONGER_NEEDED;
-        return new Plan.Act(new Operation.Unpin(pins), reason, Operation.ServicePin.describe(pins));
+        return new Plan.Act(new Operation.Unpin(pins), reason, RequiredPolicy.ANY, Operation.ServicePin.describe(pins));
     }
 
     private static List<Operation.ServicePin> findRemovablePins(World world) {

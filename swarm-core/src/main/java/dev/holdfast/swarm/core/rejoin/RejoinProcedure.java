@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
@@ -179,7 +180,7 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
                 .anyMatch(entry -> entry.operation().equals(stop));
         return wasTried || agentsToJoinThrough().isEmpty()
                 ? new Plan.Refuse(Reason.JOIN_AWAITS_OLD_TASKS, "if it does not end: docker stop " + task.containerId())
-                : new Plan.Act(stop, Reason.JOIN_AWAITS_OLD_TASKS, task.service());
+                : new Plan.Act(stop, Reason.JOIN_AWAITS_OLD_TASKS, RequiredPolicy.ANY, task.service());
     }
 
     /** Returns whether the task uses local data. Such a task may be left from an even earlier node id of this host. */
@@ -228,10 +229,10 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
     }
 
     private static Plan step(Operation operation) {
-        return new Plan.Act(operation, Reason.REJOINING);
+        return new Plan.Act(operation, Reason.REJOINING, RequiredPolicy.ANY);
     }
 
     private static Plan step(Operation operation, String detail) {
-        return new Plan.Act(operation, Reason.REJOINING, detail);
+        return new Plan.Act(operation, Reason.REJOINING, RequiredPolicy.ANY, detail);
     }
 }

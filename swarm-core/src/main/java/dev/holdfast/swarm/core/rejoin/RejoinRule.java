@@ -23,6 +23,7 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
@@ -149,7 +150,8 @@ public final class RejoinRule implements Rule {
         ApiReply<NodeSetup> reply = world.result(new Query.GetNodeSetup()).orElseThrow();
         long highestEpoch = detector.leaderReports().highestEpoch();
         if (reply instanceof ApiReply.Ok<NodeSetup>(NodeSetup setup)) {
-            return new Plan.Act(new Operation.Leave(ownNode, setup, highestEpoch), dropout.cause());
+            return new Plan.Act(
+                    new Operation.Leave(ownNode, setup, highestEpoch), dropout.cause(), RequiredPolicy.AT_LEAST_MANUAL);
         }
         return new Plan.Refuse(Reason.CALL_FAILED, "list the containers; " + reply.describe());
     }

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -118,12 +119,14 @@ public final class RemoveOldNodeRule implements Rule {
     }
 
     private static Plan planRemovalOfIncompleteJoin(SwarmNode node) {
-        return new Plan.Act(new Operation.Remove(node.id()), Reason.JOIN_INCOMPLETE, node.id());
+        return new Plan.Act(
+                new Operation.Remove(node.id()), Reason.JOIN_INCOMPLETE, RequiredPolicy.AT_LEAST_MANUAL, node.id());
     }
 
     private static Plan planRemoval(SwarmNode node, SwarmNode successor, String detail) {
         if (successor.labels().containsAll(node.labels())) {
-            return new Plan.Act(new Operation.Remove(node.id()), Reason.OLD_ENTRY, detail);
+            return new Plan.Act(
+                    new Operation.Remove(node.id()), Reason.OLD_ENTRY, RequiredPolicy.AT_LEAST_MANUAL, detail);
         }
         // A manual join does not copy the labels, and the old entry is their only record.
         return new Plan.Refuse(
@@ -155,7 +158,7 @@ public final class RemoveOldNodeRule implements Rule {
         if (!isRaftFollower || world.isOwnNode(node.id())) {
             return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, detail);
         }
-        return new Plan.Act(new Operation.Demote(node.id()), reason, detail);
+        return new Plan.Act(new Operation.Demote(node.id()), reason, RequiredPolicy.AT_LEAST_MANUAL, detail);
     }
 
     private static boolean isSuccessorOf(SwarmNode node, SwarmNode old, NodeTimers timers) {

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
@@ -47,7 +48,8 @@ final class ReconnectRule implements Rule {
             boolean acceptsConnections =
                     world.result(new Query.ProbeTcpPort(reconnect.manager())).orElse(false);
             if (!justReset && acceptsConnections && !areBothCutOffFromLeader(manager, world)) {
-                actions.add(new Plan.Act(reconnect, Reason.CONNECTION_STALLED, manager.hostname()));
+                actions.add(new Plan.Act(
+                        reconnect, Reason.CONNECTION_STALLED, RequiredPolicy.AT_LEAST_MANUAL, manager.hostname()));
             }
         }
         return Rule.firstWithinLimit(actions, world);

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
@@ -34,7 +35,8 @@ final class RemoveLinkRule implements Rule {
     public Plan decide(World world) {
         List<Plan.Act> actions = findCandidates(world).stream()
                 .filter(removal -> isStale(removal.index(), world))
-                .map(removal -> new Plan.Act(removal, Reason.STALE_VXLAN, removal.subject()))
+                .map(removal ->
+                        new Plan.Act(removal, Reason.STALE_VXLAN, RequiredPolicy.AT_LEAST_MANUAL, removal.subject()))
                 .toList();
         return Rule.firstWithinLimit(actions, world);
     }

@@ -150,7 +150,7 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
         AgentReport.Containers containers = new AgentReport.Containers(
                 Optional.of(runningServices), actual.containers().dataLocations(), Set.of());
         AgentReport.Healing healing = new AgentReport.Healing(
-                actual.healing().observeOnly(),
+                actual.healing().policy(),
                 /* intent= */ Optional.empty(),
                 actual.healing().blocker(),
                 /* foreignForce= */ Optional.empty(),

@@ -11,8 +11,8 @@ import java.util.Optional;
  * agent knows.
  *
  * <p>Rules are stateless and perform no I/O. A proposed action runs only if the
- * {@link dev.holdfast.swarm.core.gate.Gate} admits it, so rules need not check the heal mode, rate limits, stale
- * data or actions of other hosts.
+ * {@link dev.holdfast.swarm.core.gate.Gate} admits it, so rules need not check the policy, rate limits, stale
+ * data or actions of other hosts. Each proposal only states the policy that it requires.
  */
 public interface Rule {
 

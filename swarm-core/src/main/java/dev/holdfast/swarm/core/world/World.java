@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
@@ -102,6 +103,11 @@ public record World(
                 docker,
                 persistentState.update(observation, this),
                 transientState.update(observation, this));
+    }
+
+    /** Returns the policy that is in effect on this host. */
+    public HealMode policy() {
+        return config.heal().mode();
     }
 
     /** Returns how well this host can serve its virtual addresses. */

@@ -18,6 +18,7 @@ import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
@@ -41,8 +42,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * node.id!=none} allows every node, and an empty cell means "none".
  */
 class DataSafetyTest {
-    private static final Plan.Act RESTART =
-            new Plan.Act(new Operation.RestartDocker(Set.of(), List.of(), Optional.empty()), Reason.RECOVERING);
+    private static final Plan.Act RESTART = new Plan.Act(
+            new Operation.RestartDocker(Set.of(), List.of(), Optional.empty()), Reason.RECOVERING, RequiredPolicy.ANY);
     private final DataFixture swarm = new DataFixture();
 
     @ParameterizedTest
@@ -326,7 +327,7 @@ class DataSafetyTest {
     void doesNotPinInObserveMode() {
         swarm.runsOn("m1").poll();
         swarm.builder.withHealMode(HealMode.OBSERVE);
-        Plan.Act restart = new Plan.Act(RESTART.operation(), Reason.OVERLAY_SPLIT);
+        Plan.Act restart = new Plan.Act(RESTART.operation(), Reason.OVERLAY_SPLIT, RequiredPolicy.AT_LEAST_MANUAL);
         assertThat(admit(restart)).isEqualTo(new Plan.WouldAct(restart));
     }
 
@@ -336,7 +337,7 @@ class DataSafetyTest {
         swarm.runsOn("m1").poll();
         swarm.builder.stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(List.of()));
         swarm.removeTasks().poll();
-        Plan.Act start = new Plan.Act(new Operation.StartService("db"), Reason.STOPPED_BY_FORCE);
+        Plan.Act start = new Plan.Act(new Operation.StartService("db"), Reason.STOPPED_BY_FORCE, RequiredPolicy.ANY);
         assertThat(DataFixture.describe(admit(start))).isEqualTo("pin db on host1");
     }
 
@@ -366,7 +367,8 @@ class DataSafetyTest {
                 .recordAction(
                         new Plan.Act(
                                 new Operation.Leave(formerNode, NodeSetup.DEFAULTS, /* epoch= */ 0),
-                                Reason.MANAGER_NOT_IN_RAFT),
+                                Reason.MANAGER_NOT_IN_RAFT,
+                                RequiredPolicy.AT_LEAST_MANUAL),
                         Result.SUCCESS);
         assertThat(Rules.REJOIN.decide(swarm.builder.runSeconds(1).world()).reason())
                 .isEqualTo(reason);
@@ -381,7 +383,7 @@ class DataSafetyTest {
 
     /** Returns the proposal if it may run now, or else the plan that replaces it. */
     private Plan admit(Plan.Act proposal) {
-        return new Gate(List.of(Gate.Check.DATA, Gate.Check.OBSERVE))
+        return new Gate(List.of(Gate.Check.DATA, Gate.Check.POLICY))
                 .admit(proposal, _ -> proposal, swarm.builder.world());
     }
 
@@ -423,7 +425,8 @@ class DataSafetyTest {
                 .addTask(waitingOn, TaskState.READY, TaskState.WAITING)
                 .poll();
         World world = swarm.builder.world();
-        Plan.Act drain = new Plan.Act(new Operation.Drain(List.of("m3"), Set.of()), Reason.RECOVERING);
+        Plan.Act drain =
+                new Plan.Act(new Operation.Drain(List.of("m3"), Set.of()), Reason.RECOVERING, RequiredPolicy.ANY);
 
         assertThat(DataSafety.checkAction(drain, world).isEmpty()).isEqualTo(expectedPins.isEmpty());
         assertThat(DataSafety.checkLeave(world, "m3").isEmpty()).isEqualTo(expectedPins.isEmpty());

@@ -29,30 +29,25 @@ class HealerMastershipTest {
         // The other hosts still have a leader.
         cluster.host1.state = NO_LEADER;
         cluster.letAgentsObserve();
-        assertThat(leavesHealingToOthers(cluster.host1, /* observeOnly= */ false))
-                .isTrue();
+        assertThat(leavesHealingToOthers(cluster.host1)).isTrue();
 
         // No host has a leader. Host 1 must heal as MASTER, and host 2 can rely on that.
         cluster.loseLeader();
         cluster.letAgentsObserve();
-        assertThat(leavesHealingToOthers(cluster.host1, /* observeOnly= */ false))
-                .isFalse();
-        assertThat(leavesHealingToOthers(cluster.host2, /* observeOnly= */ false))
-                .isTrue();
+        assertThat(leavesHealingToOthers(cluster.host1)).isFalse();
+        assertThat(leavesHealingToOthers(cluster.host2)).isTrue();
 
         // A MASTER in observe mode does not heal. That suffices only for a host that would not heal either.
         cluster.host1.setHealMode(HealMode.OBSERVE);
         cluster.letAgentsObserve();
-        assertThat(leavesHealingToOthers(cluster.host2, /* observeOnly= */ false))
-                .isFalse();
-        assertThat(leavesHealingToOthers(cluster.host2, /* observeOnly= */ true))
-                .isTrue();
+        assertThat(leavesHealingToOthers(cluster.host2)).isFalse();
+        cluster.host2.setHealMode(HealMode.MANUAL);
+        assertThat(leavesHealingToOthers(cluster.host2)).isTrue();
 
         // Two MASTERs never rely on each other.
         cluster.host2.setMaster(true);
         cluster.letAgentsObserve();
-        assertThat(leavesHealingToOthers(cluster.host1, /* observeOnly= */ true)
-                        || leavesHealingToOthers(cluster.host2, /* observeOnly= */ true))
+        assertThat(leavesHealingToOthers(cluster.host1) || leavesHealingToOthers(cluster.host2))
                 .isFalse();
     }
 
@@ -84,8 +79,7 @@ class HealerMastershipTest {
         FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 1);
         cluster.host(3).state = INACTIVE;
         cluster.letAgentsObserve();
-        assertThat(leavesHealingToOthers(cluster.host(3), /* observeOnly= */ false))
-                .isTrue();
+        assertThat(leavesHealingToOthers(cluster.host(3))).isTrue();
     }
 
     /** A newly started agent waits one minute for reports, unless it has no channel to other agents. */
@@ -104,7 +98,7 @@ class HealerMastershipTest {
                 .isFalse();
     }
 
-    private static boolean leavesHealingToOthers(FakeCluster.Host host, boolean observeOnly) {
-        return MastershipAdvice.canLeaveHealingToOthers(host.world(), observeOnly);
+    private static boolean leavesHealingToOthers(FakeCluster.Host host) {
+        return MastershipAdvice.canLeaveHealingToOthers(host.world());
     }
 }

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.List;
@@ -21,8 +22,10 @@ class AgentReportFactoryTest {
     /** How long a cluster-wide action stays announced after it has ended. */
     private static final int SETTLE_SECONDS = 30;
 
-    private static final Plan.Act RESTART =
-            new Plan.Act(new Operation.RestartDocker(Set.of(), List.of(), Optional.empty()), Reason.OVERLAY_SPLIT);
+    private static final Plan.Act RESTART = new Plan.Act(
+            new Operation.RestartDocker(Set.of(), List.of(), Optional.empty()),
+            Reason.OVERLAY_SPLIT,
+            RequiredPolicy.AT_LEAST_MANUAL);
 
     private final WorldBuilder builder = new WorldBuilder().withLeader(leader(1), manager(2), manager(3));
 

@@ -19,6 +19,7 @@ import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -108,9 +109,9 @@ class GateTest {
         return new FixedRule(proposal, Duration.ZERO, Optional.empty());
     }
 
-    /** Wraps the operation in a proposal. Its reason shows up in the expected plan of the {@code OBSERVE} case. */
+    /** Wraps the operation in a proposal. Its reason shows up in the expected plan of the {@code POLICY} case. */
     private static Plan.Act act(Operation operation) {
-        return new Plan.Act(operation, Reason.OVERLAY_SPLIT);
+        return new Plan.Act(operation, Reason.OVERLAY_SPLIT, RequiredPolicy.AT_LEAST_MANUAL);
     }
 
     private static WorldBuilder healthy() {
@@ -291,7 +292,7 @@ class GateTest {
                                 builder, Optional.of(report(3, SwarmState.HAS_LEADER, Action.RESTART_DOCKER)))),
                 new Row(
                         "only reports the action under the observe policy",
-                        Check.OBSERVE,
+                        Check.POLICY,
                         proposing(REMOVE),
                         "would-remove overlay-split",
                         builder -> builder.withHealMode(HealMode.OBSERVE)),
@@ -318,6 +319,25 @@ class GateTest {
     @Test
     void coversEveryCheck() {
         assertThat(rows().map(Row::check)).contains(Check.values());
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            ANY,             OBSERVE, remove
+            ANY,             MANUAL,  remove
+            ANY,             GUARDED, remove
+            AT_LEAST_MANUAL, OBSERVE, would-remove
+            AT_LEAST_MANUAL, MANUAL,  remove
+            AT_LEAST_MANUAL, GUARDED, remove
+            GUARDED,         OBSERVE, would-remove
+            GUARDED,         MANUAL,  would-remove
+            GUARDED,         GUARDED, remove
+            """)
+    void enforcesPolicyThatProposalRequires(RequiredPolicy required, HealMode policy, String expected) {
+        Plan.Act proposal = new Plan.Act(REMOVE.operation(), REMOVE.reason(), required);
+        World world = healthy().withHealMode(policy).world();
+
+        assertThat(Gate.ALL.decide(proposing(proposal), world).kind()).isEqualTo(expected);
     }
 
     @Test

@@ -16,6 +16,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -289,12 +290,12 @@ class NodeReturnTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"false, drain host4", "true, ''"})
-    void holdsWorkerBackThatAsksForADrain(boolean observeOnly, String actions) {
+    @CsvSource({"GUARDED, drain host4", "MANUAL, drain host4", "OBSERVE, ''"})
+    void holdsWorkerBackThatAsksForADrain(HealMode policy, String actions) {
         AgentReport worker = WorldBuilder.report(4, SwarmState.WORKER);
         host.putNode(new NodeBuilder(4).build());
         var asks = new AgentReport.Healing(
-                observeOnly,
+                policy,
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
@@ -311,7 +312,8 @@ class NodeReturnTest {
                 .updatedAt(host.now())
                 .build());
         assertThat(endOldTask().runSeconds(60).actionLog()).isEqualTo(actions);
-        assertThat(agentReports().runSeconds(5).actionLog()).isEqualTo(observeOnly ? "" : actions + "; activate host4");
+        assertThat(agentReports().runSeconds(5).actionLog())
+                .isEqualTo(actions.isEmpty() ? "" : actions + "; activate host4");
     }
 
     @Test

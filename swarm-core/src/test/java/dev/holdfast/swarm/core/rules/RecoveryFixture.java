@@ -30,6 +30,7 @@ import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.services.ServiceHealth;
@@ -210,7 +211,7 @@ final class RecoveryFixture {
                 stoppedTasks,
                 /* pins= */ List.of(),
                 /* hasUnnamedVolumes= */ false);
-        Plan.Act act = new Plan.Act(force, Reason.QUORUM_LOST);
+        Plan.Act act = new Plan.Act(force, Reason.QUORUM_LOST, RequiredPolicy.GUARDED);
         ActionHistory.Entry entry =
                 ActionHistory.Entry.begin(FORCE_ENTRY_ID, act, builder.world().now());
         builder.stopReports("a2").stopReports("a3").advanceClock(duration);

@@ -27,6 +27,7 @@ import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus.Kind;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
@@ -512,9 +513,11 @@ class RejoinRuleTest {
                 Availability.ACTIVE);
         Operation leave = new Operation.Leave(formerNode, NodeSetup.DEFAULTS, /* epoch= */ 0);
         for (int i = 0; i < MAX_LEAVES_PER_HOUR; i++) {
-            builder.recordAction(new Plan.Act(leave, Reason.MANAGER_NOT_IN_RAFT), Result.SUCCESS);
+            builder.recordAction(
+                    new Plan.Act(leave, Reason.MANAGER_NOT_IN_RAFT, RequiredPolicy.AT_LEAST_MANUAL), Result.SUCCESS);
         }
-        builder.recordAction(new Plan.Act(new Operation.EndRejoin(), Reason.REJOINING), Result.SUCCESS)
+        builder.recordAction(
+                        new Plan.Act(new Operation.EndRejoin(), Reason.REJOINING, RequiredPolicy.ANY), Result.SUCCESS)
                 .restartAgent();
     }
 
