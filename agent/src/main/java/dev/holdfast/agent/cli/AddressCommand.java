@@ -22,12 +22,18 @@ record AddressCommand(Output output, boolean allows) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        String name = allows ? "allow" : "remove";
-        String description = allows
-                ? "Lets containers claim an address with the label holdfast.address, on all hosts."
-                : "Takes that back, on all hosts.";
-        return CommonOptions.command(name, description)
-                .addPositional(CommonOptions.argument("ADDRESS", "1", "an IP address, without a prefix length"))
+        CommandSpec command = allows
+                ? CommandHelp.of("allow", "Allow containers to claim a service VIP")
+                        .paragraph(
+                                "Containers claim the VIP with the label 'holdfast.address=ADDRESS', and it then follows them"
+                                        + " from host to host. Choose an unused IP address in the hosts' subnet. The change applies"
+                                        + " to all hosts.")
+                        .example("Allow a service VIP", "sudo holdfast address allow 192.168.1.80")
+                        .toSpec()
+                : CommandHelp.of("remove", "Stop allowing containers to claim a service VIP")
+                        .paragraph("Reverses 'holdfast address allow' on all hosts.")
+                        .toSpec();
+        return command.addPositional(CommonOptions.argument("ADDRESS", "1", "IP address, without a prefix length"))
                 .addOption(CommonOptions.runDirOption());
     }
 

@@ -20,7 +20,10 @@ record AlertsTestCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("test", "Sends a test message from this host, and names hosts that can't send.")
+        return CommandHelp.of("test", "Send a test notification")
+                .paragraph("Sends a notification from this host to each configured receiver, and warns about other"
+                        + " hosts that cannot send notifications.")
+                .toSpec()
                 .addOption(CommonOptions.runDirOption());
     }
 

@@ -3,6 +3,7 @@ package dev.holdfast.agent.cli;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
@@ -37,20 +38,29 @@ record CheckCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command(
-                        "check", "Checks a configuration. Anything that is missing on this host is a warning.")
+        return CommandHelp.of("check", "Validate a configuration file")
+                .paragraph("Reports errors and warnings without applying the file. Interfaces, scripts and keys that"
+                        + " are missing on this host only cause warnings, so you can validate a file on another"
+                        + " machine.")
+                .example("Validate the configuration before a reload", "sudo holdfast check")
+                .example(
+                        "Find out whether Holdfast supports a keepalived.conf",
+                        "sudo holdfast check /etc/keepalived/keepalived.conf")
+                .toSpec()
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("FILE")
                         .type(Path.class)
                         .converters(CommonOptions::toPath)
                         .index("0")
                         .arity("0..1")
-                        .description("the same as -c FILE; a keepalived.conf is recognised")
+                        .description("File to validate, as with -c; a keepalived.conf is detected automatically")
                         .build())
-                .addArgGroup(ConfigFileOptions.options())
+                .addArgGroup(ConfigFileOptions.options(DefaultPaths.CONFIG_FILE.toString()))
                 .addOption(ConfigFileOptions.configIdOption())
                 .addOption(CommonOptions.flag(
-                        STRICT, "fail if a key file can't be read, as the agent would; ignore credentials"))
+                        STRICT,
+                        "Check whether the agent would start on this host: fail if a key file is unreadable, but"
+                                + " not for script errors or missing systemd credentials"))
                 .addOption(CommonOptions.runDirOption());
     }
 

@@ -56,11 +56,13 @@ public final class Cli {
 
     /** The headings of the help, each with its commands. */
     private static final List<Map.Entry<String, List<String>>> HELP_GROUPS = List.of(
-            Map.entry("Every day", List.of("status", "history", "doctor", "pin", "maintenance", "set", "get")),
-            Map.entry("Set-up", List.of("init", "token", "join", "forget", "address", "alerts", "check", "reload")),
-            Map.entry("Failures", List.of("whatif", "handover", "heal", "dropped")),
-            Map.entry("From keepalived", List.of("import", "sign")),
-            Map.entry("Other", List.of("run", "completion", "help", "version")));
+            Map.entry("Common Commands", List.of("status", "history", "doctor", "pin", "maintenance", "set", "get")),
+            Map.entry(
+                    "Setup Commands",
+                    List.of("init", "token", "join", "forget", "address", "alerts", "check", "reload")),
+            Map.entry("Failover and Recovery Commands", List.of("whatif", "handover", "heal", "dropped")),
+            Map.entry("Migration Commands", List.of("import", "sign")),
+            Map.entry("Other Commands", List.of("run", "completion", "help", "version")));
 
     private final Output output;
     /** The commands by their full name, such as "heal now", in the order of the reference documentation. */
@@ -221,19 +223,28 @@ public final class Cli {
 
     /** Builds picocli's model of all commands. The first word of a two-word name becomes a command group. */
     CommandSpec buildRootSpec() {
-        CommandSpec root = CommonOptions.command(
-                        "holdfast",
-                        "Keeps a virtual IP on exactly one healthy host, and heals a Docker Swarm that lost its quorum.")
-                .addOption(CommonOptions.flag(VERSION, "the same as version"));
+        CommandSpec root = CommandHelp.of(
+                        "holdfast", "High availability for Docker Swarm: VIP failover and quorum recovery")
+                .paragraph("Holdfast keeps a virtual IP (VIP) on one healthy host, and recovers a Swarm that has"
+                        + " lost its quorum. Without a command, it shows the status.")
+                .toSpec()
+                .addOption(CommonOptions.flag(VERSION, "Show the version"));
         commands.forEach((name, command) -> {
             List<String> words = List.of(name.split(" ", -1));
             CommandSpec parent = words.size() == 1 ? root : findOrAddGroup(root, words.getFirst());
             parent.addSubcommand(words.getLast(), command.spec());
         });
-        root.addSubcommand("help", CommonOptions.command("help", "Lists the commands."));
-        root.addSubcommand("version", CommonOptions.command("version", "Prints the version."));
+        root.addSubcommand(
+                "help",
+                CommandHelp.of("help", "List the commands")
+                        .paragraph("To show the help of one command, add its name, as in 'holdfast help status'.")
+                        .toSpec());
+        root.addSubcommand(
+                "version", CommandHelp.of("version", "Show the version").toSpec());
         root.usageMessage()
                 .commandListHeading("")
+                .footerHeading("%n")
+                .footer("Run 'holdfast COMMAND --help' for more information on a command.")
                 .sectionMap()
                 .put(CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Cli::renderCommandList);
         return root;
@@ -244,15 +255,16 @@ public final class Cli {
         if (existing != null) {
             return existing.getCommandSpec();
         }
-        String description = switch (name) {
-            case "address" -> "Addresses that follow a service.";
-            case "alerts" -> "Messages for people.";
-            case "maintenance" -> "Takes this host out of service, and back.";
-            case "heal" -> "Healing of the Swarm.";
-            case "completion" -> "Completion in shells.";
+        String summary = switch (name) {
+            case "address" -> "Manage service VIPs";
+            case "alerts" -> "Test alert delivery";
+            case "maintenance" -> "Turn maintenance mode on or off for this host";
+            case "heal" -> "Recover the Swarm from a quorum loss";
+            case "completion" -> "Generate a shell completion script";
             default -> throw new IllegalArgumentException("unknown command group " + name);
         };
-        CommandSpec group = CommonOptions.command(name, description);
+        CommandSpec group = CommandHelp.of(name, summary).toSpec();
+        group.usageMessage().synopsisSubcommandLabel("COMMAND");
         root.addSubcommand(name, group);
         return group;
     }

@@ -5,33 +5,20 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Optional;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
-/** Factories for the picocli commands, options and arguments that several {@link Subcommand}s share. */
+/** Factories for the picocli options and arguments that several {@link Subcommand}s share. */
 final class CommonOptions {
     private CommonOptions() {}
-
-    /** Creates a command that has a {@code --help} option. */
-    static CommandSpec command(String name, String description) {
-        CommandSpec spec = CommandSpec.create()
-                .name(name)
-                .addOption(OptionSpec.builder("-h", "--help")
-                        .usageHelp(true)
-                        .description("prints this help")
-                        .build());
-        spec.usageMessage().description(description);
-        return spec;
-    }
 
     static OptionSpec flag(String name, String description) {
         return OptionSpec.builder(name).description(description).build();
     }
 
     static OptionSpec jsonOption() {
-        return flag("--json", "prints JSON");
+        return flag("--json", "Print JSON instead of text");
     }
 
     /**
@@ -63,7 +50,7 @@ final class CommonOptions {
     }
 
     static OptionSpec runDirOption() {
-        return pathOption("--run-dir", "DIR", "where the agent's socket and state are (" + RunDir.DEFAULT + ")");
+        return pathOption("--run-dir", "DIR", "Runtime directory of the agent (default: " + RunDir.DEFAULT + ")");
     }
 
     static Path runDir(ParseResult parsed) {

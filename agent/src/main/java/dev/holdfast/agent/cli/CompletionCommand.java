@@ -14,8 +14,10 @@ import picocli.CommandLine.ParseResult;
 record CompletionCommand(Output output, Supplier<CommandSpec> root) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command(
-                "bash", "Prints a script that completes the commands, for bash, and for zsh after bashcompinit.");
+        return CommandHelp.of("bash", "Generate the completion script for bash")
+                .paragraph("The script also works in zsh after you run 'bashcompinit'.")
+                .example("Enable completion in the current shell", "source <(holdfast completion bash)")
+                .toSpec();
     }
 
     @Override

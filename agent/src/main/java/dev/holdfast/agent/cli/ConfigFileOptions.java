@@ -22,23 +22,34 @@ import picocli.CommandLine.ParseResult;
  * or {@code --keepalived-conf} and {@code --config-id} for a keepalived.conf.
  */
 final class ConfigFileOptions {
+    /** Describes the default of the commands that ask the agent for its file. */
+    static final String RUNNING_AGENTS_FILE = "the running agent's file, or else " + DefaultPaths.CONFIG_FILE;
+
     private static final String KEEPALIVED = "--keepalived-conf";
     private static final String CONFIG_ID = "--config-id";
 
     private ConfigFileOptions() {}
 
-    static ArgGroupSpec options() {
+    /**
+     * Creates the mutually exclusive options that name a file.
+     *
+     * @param defaultFile the default, as the help describes it
+     */
+    static ArgGroupSpec options(String defaultFile) {
         return ArgGroupSpec.builder()
                 .exclusive(true)
                 .multiplicity("0..1")
-                .addArg(CommonOptions.pathOption("-c", "FILE", "the configuration (" + DefaultPaths.CONFIG_FILE + ")"))
-                .addArg(CommonOptions.pathOption(KEEPALIVED, "FILE", "a keepalived.conf instead"))
+                .addArg(CommonOptions.pathOption("-c", "FILE", "Configuration (default: " + defaultFile + ")"))
+                .addArg(CommonOptions.pathOption(
+                        KEEPALIVED, "FILE", "Read a keepalived.conf instead of a Holdfast configuration file"))
                 .build();
     }
 
     static OptionSpec configIdOption() {
         return CommonOptions.option(
-                CONFIG_ID, "ID", "the ID that @ID lines of a keepalived.conf must match (default: the host name)");
+                CONFIG_ID,
+                "ID",
+                "ID that selects the conditional '@ID' lines of a keepalived.conf (default: the host name)");
     }
 
     /** Returns the value of {@code --config-id}, which defaults to the host name. */

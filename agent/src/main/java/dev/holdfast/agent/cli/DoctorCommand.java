@@ -27,12 +27,18 @@ record DoctorCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("doctor", "Checks this host for problems, and prints the command that fixes each.")
-                .addArgGroup(ConfigFileOptions.options())
+        return CommandHelp.of("doctor", "Diagnose this host and suggest fixes")
+                .paragraph("Checks the configuration, the network and Docker, and prints a fix for each problem."
+                        + " Most checks also work while the agent is stopped. Exits with status 1 if it finds an"
+                        + " error or a warning.")
+                .example("Diagnose this host", "sudo holdfast doctor")
+                .example("Also print the commands that open the firewall", "sudo holdfast doctor --verbose")
+                .toSpec()
+                .addArgGroup(ConfigFileOptions.options(ConfigFileOptions.RUNNING_AGENTS_FILE))
                 .addOption(ConfigFileOptions.configIdOption())
                 .addOption(CommonOptions.jsonOption())
                 .addOption(CommonOptions.flag(
-                        "--verbose", "also lists what could not be checked, and the commands that open a firewall"))
+                        "--verbose", "Also list the skipped checks and the commands that open the firewall"))
                 .addOption(CommonOptions.runDirOption());
     }
 

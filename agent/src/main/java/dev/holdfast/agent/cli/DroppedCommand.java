@@ -24,10 +24,16 @@ record DroppedCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("dropped", "Lists the changes that Docker dropped after a force.")
+        return CommandHelp.of("dropped", "List Swarm changes that a forced recovery discarded")
+                .paragraph("After a forced recovery, the Swarm continues from one manager's state, and changes that"
+                        + " only the other managers had are lost. Holdfast saves those changes so that you can"
+                        + " redeploy them. Run this command on the host that 'holdfast status' names.")
+                .example("List the discarded changes", "sudo holdfast dropped")
+                .example("Print the saved spec of a service", "sudo holdfast dropped shop_web")
+                .toSpec()
                 .addPositional(CommonOptions.argument(
-                        "NAME", "0..1", "prints the kept spec of the service, config, network or node of that name"))
-                .addOption(CommonOptions.flag("--dismiss", "gives them all up, on all hosts"))
+                        "NAME", "0..1", "Service, config, network or node whose saved spec to print"))
+                .addOption(CommonOptions.flag("--dismiss", "Dismiss all saved changes on all hosts"))
                 .addOption(CommonOptions.runDirOption());
     }
 

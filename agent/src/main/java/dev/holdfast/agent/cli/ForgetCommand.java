@@ -19,8 +19,14 @@ record ForgetCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("forget", "Removes a host that is gone from the cluster, on all hosts.")
-                .addPositional(CommonOptions.argument("HOST", "1", "its name or address, as the status shows it"))
+        return CommandHelp.of("forget", "Remove a retired host from the cluster")
+                .paragraph("Removes the host from the member list on all hosts, which stops the alerts about it."
+                        + " Stop its agent first, and run this command on another host. If the host is still a Swarm"
+                        + " node, the command prints the steps to remove it from the Swarm.")
+                .example("Remove cube03", "sudo holdfast forget cube03")
+                .toSpec()
+                .addPositional(CommonOptions.argument(
+                        "HOST", "1", "Name or IP address of the host, as shown by 'holdfast status'"))
                 .addOption(CommonOptions.runDirOption());
     }
 

@@ -20,9 +20,15 @@ import picocli.CommandLine.ParseResult;
 record GetCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("get", "Shows the policy, the witnesses and the alert URL in use.")
-                .addPositional(
-                        CommonOptions.argument("KEY", "0..1", "prints only this value, and the alert URL in full"))
+        return CommandHelp.of("get", "Show the cluster-wide settings")
+                .paragraph("Shows the policy, the witnesses and the alert URL that are in effect on this host, and"
+                        + " where each value comes from. The alert URL may contain a secret, so it is shortened"
+                        + " unless you request it by KEY.")
+                .example("Show all settings", "sudo holdfast get")
+                .example("Print the full alert URL", "sudo holdfast get alerts")
+                .toSpec()
+                .addPositional(CommonOptions.argument(
+                        "KEY", "0..1", "Setting to print: 'policy', 'witnesses' or 'alerts' (default: all)"))
                 .addOption(CommonOptions.runDirOption());
     }
 

@@ -18,11 +18,17 @@ record HandoverCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command(
-                        "handover",
-                        "Moves the addresses to another host without a gap. To keep them away, use maintenance.")
-                .addPositional(
-                        CommonOptions.argument("INSTANCE", "0..1", "the instance (default: all that are MASTER here)"))
+        return CommandHelp.of("handover", "Hand this host's VIPs over to another host")
+                .paragraph("This host keeps each VIP until another host has taken over, and stays MASTER if none"
+                        + " does. A later failover can bring the VIPs back; to prevent that, use 'holdfast"
+                        + " maintenance on' instead.")
+                .example("Hand over all VIPs", "sudo holdfast handover")
+                .example("Hand over one VRRP instance", "sudo holdfast handover VI_1")
+                .toSpec()
+                .addPositional(CommonOptions.argument(
+                        "INSTANCE",
+                        "0..1",
+                        "VRRP instance to hand over (default: all instances for which this host is MASTER)"))
                 .addOption(CommonOptions.runDirOption());
     }
 

@@ -22,11 +22,19 @@ record HealNowCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command(
-                        "now",
-                        "Forces a new cluster from this host. Shows the effects and asks first. Overrides the policy, hold, "
-                                + "pauses and witnesses, but never a leader, an election or managers that answer.")
-                .addOption(CommonOptions.flag("--yes", "does not ask"))
+        return CommandHelp.of("now", "Force a new Swarm cluster from this host")
+                .paragraph("Recovers from a quorum loss by making this host the only manager. The command shows the"
+                        + " effects and asks for confirmation first. It restarts Docker, which stops all containers"
+                        + " on this host.")
+                .paragraph("It overrides the policy, the waiting periods and the witnesses, but refuses to run if a"
+                        + " leader is visible, an election may be in progress, or the reachable managers could form"
+                        + " a quorum.")
+                .paragraph("Make sure that the other managers are really down. If a majority is still running behind"
+                        + " a network partition, this command causes split-brain, and the majority's later changes"
+                        + " to the Swarm are discarded.")
+                .example("Review the effects, then confirm the recovery", "sudo holdfast heal now")
+                .toSpec()
+                .addOption(CommonOptions.flag("--yes", "Do not prompt for confirmation"))
                 .addOption(CommonOptions.runDirOption());
     }
 

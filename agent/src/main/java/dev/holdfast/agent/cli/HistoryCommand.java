@@ -22,7 +22,10 @@ record HistoryCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("history", "Tells what has happened on all hosts, oldest first.")
+        return CommandHelp.of("history", "Show recent events on all hosts")
+                .paragraph("Lists events such as failovers and recoveries, oldest first, followed by the problems"
+                        + " that are still open.")
+                .toSpec()
                 .addOption(CommonOptions.jsonOption())
                 .addOption(CommonOptions.runDirOption());
     }

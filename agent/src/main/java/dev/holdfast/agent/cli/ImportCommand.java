@@ -11,8 +11,13 @@ import picocli.CommandLine.ParseResult;
 record ImportCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command(
-                        "import", "Prints a keepalived.conf as a configuration of Holdfast; warnings go to stderr.")
+        return CommandHelp.of("import", "Convert a keepalived.conf to Holdfast's format")
+                .paragraph("Prints the converted configuration to stdout and any warnings to stderr. To migrate a"
+                        + " host in one step, use 'holdfast init' instead.")
+                .example(
+                        "Save the converted configuration for review",
+                        "sudo holdfast import /etc/keepalived/keepalived.conf > holdfast.conf")
+                .toSpec()
                 .addOption(ConfigFileOptions.configIdOption())
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("FILE")
@@ -20,7 +25,7 @@ record ImportCommand(Output output) implements Subcommand {
                         .converters(CommonOptions::toPath)
                         .index("0")
                         .required(true)
-                        .description("the keepalived.conf")
+                        .description("Path of the keepalived.conf")
                         .build());
     }
 

@@ -51,44 +51,57 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command(
-                        "init",
-                        "Writes the first host's configuration and the cluster's token, or takes over from keepalived."
-                                + " At a terminal, asks for missing options.")
+        return CommandHelp.of("init", "Create a configuration, or migrate from keepalived")
+                .paragraph("Run this command on the first host to write its configuration and generate the cluster"
+                        + " token, then add the other hosts with 'holdfast join'. In a terminal, it prompts for"
+                        + " missing options.")
+                .paragraph("If the host has a keepalived.conf and you omit --vip, the command offers to import that"
+                        + " file and to replace the keepalived service. In that case, run it on every host.")
+                .example("Set up the first host interactively", "sudo holdfast init")
+                .example("Set it up without prompts", "sudo holdfast init --vip 192.168.1.70 --yes")
+                .example(
+                        "Use unicast on a network that blocks multicast",
+                        "sudo holdfast init --vip 192.168.1.70 --peers swarm")
+                .toSpec()
                 .addOption(CommonOptions.option(
-                        "--vip",
-                        "ADDRESS[/PREFIX]",
-                        "the virtual address (default prefix: that of this host's network)"))
+                        "--vip", "ADDRESS[/PREFIX]", "Virtual IP (default prefix length: that of this host's subnet)"))
                 .addOption(CommonOptions.option(
                         "--interface",
                         "NAME",
-                        "the network interface (default: the one in the network of the address)"))
+                        "Network interface for the VIP (default: the interface in the VIP's subnet)"))
                 .addOption(CommonOptions.option(
                         "--virtual-router-id",
                         "ID",
-                        "1..255 (default: the id of the hosts that it joins, otherwise the first free id from 51)"))
+                        "VRRP virtual router ID, from 1 to 255 (default: the ID that already advertises the VIP,"
+                                + " or else the first free ID from 51)"))
                 .addOption(CommonOptions.option(
-                        "--node", "NAME", "this host's name in the cluster (default: the host name)"))
+                        "--node", "NAME", "Name of this host in the cluster (default: the host name)"))
                 .addOption(CommonOptions.option(
                         "--nodes",
                         "NAME[=PRIORITY],...",
-                        "the nodes, highest priority first (default: the Swarm's nodes, or only this host)"))
+                        "Names of all hosts, highest priority first (default: the Swarm's nodes, or else only"
+                                + " this host)"))
                 .addOption(CommonOptions.option(
                         "--peers",
                         "ADDRESS,...",
-                        "for unicast: the addresses of all nodes, or swarm for the Swarm's nodes (default: multicast)"))
+                        "Send advertisements by unicast; list the IP addresses of all hosts, or use 'swarm' for"
+                                + " the Swarm's nodes (default: multicast)"))
                 .addOption(CommonOptions.option(
-                        "--alerts", "URL", "where all hosts send their messages, such as an ntfy topic"))
+                        "--alerts",
+                        "URL",
+                        "Send notifications from all hosts to URL, such as an ntfy topic (default: off)"))
                 .addOption(CommonOptions.pathOption(
                         "--output",
                         "FILE",
-                        "the file to write, or - for standard output (" + DefaultPaths.CONFIG_FILE + ")"))
-                .addOption(
-                        CommonOptions.flag(
-                                "--force",
-                                "replaces an existing configuration; if there is none, writes one even if two hosts may then hold the address"))
+                        "Write the configuration to FILE, or to stdout if FILE is '-' (default:" + " "
+                                + DefaultPaths.CONFIG_FILE + ")"))
                 .addOption(CommonOptions.flag(
-                        "--yes", "accepts all defaults and does not ask; without --vip, switches from keepalived"));
+                        "--force",
+                        "Overwrite an existing configuration, and import a keepalived.conf despite errors; on a"
+                                + " host without a configuration, also accept a VIP that may be in use"))
+                .addOption(CommonOptions.flag(
+                        "--yes",
+                        "Accept all defaults without prompting; without --vip, this migrates from keepalived"));
     }
 
     @Override

@@ -55,31 +55,50 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command(
-                        "join",
-                        "Adds this host to a cluster, also after a reinstall. Fetches the settings if it has none.")
+        return CommandHelp.of("join", "Add this host to an existing cluster")
+                .paragraph("Authenticates with the cluster token, which 'holdfast token' prints on any member, and"
+                        + " copies the cluster's configuration unless this host already has one. Also use this"
+                        + " command after reinstalling a host. It does not join the host to the Swarm.")
+                .example("Join through the VIP, and enter the token at the prompt", "sudo holdfast join 192.168.1.70")
+                .example("Join from a script", "sudo holdfast join 192.168.1.70 --token-file token.txt")
+                .example(
+                        "Take the place of a host that was reinstalled",
+                        "sudo holdfast join 192.168.1.70 --node cube03")
+                .toSpec()
                 .addPositional(CommonOptions.argument(
-                        "ADDRESS", "1", "any host of the cluster, or its virtual address; may end in :PORT"))
+                        "ADDRESS",
+                        "1",
+                        "The cluster's VIP, or the name or IP address of any member, optionally followed by"
+                                + " ':PORT'"))
                 .addOption(CommonOptions.pathOption(
-                        "--token-file", "FILE", "has the token; - for standard input (default: asks)"))
+                        "--token-file",
+                        "FILE",
+                        "Read the cluster token from FILE, or from stdin if FILE is '-', and skip all prompts"
+                                + " (default: prompt)"))
                 .addOption(CommonOptions.option(
-                        "--node", "NAME", "this host's name in the cluster (default: the host name)"))
+                        "--node", "NAME", "Name of this host in the cluster (default: the host name)"))
                 .addOption(CommonOptions.option(
                         "--interface",
                         "NAME",
-                        "the network interface (default: the one in the network of the address)"))
+                        "Network interface for the VIP (default: the interface in the VIP's subnet)"))
                 .addOption(OptionSpec.builder("--priority")
                         .paramLabel("N")
                         .type(Integer.class)
-                        .description("1..254 (default: below all other hosts)")
+                        .description(
+                                "VRRP priority, from 1 to 254 (default: this host's previous priority, or else lower than"
+                                        + " all others)")
                         .build())
                 .addOption(CommonOptions.pathOption(
-                        "--output", "FILE", "the configuration (" + DefaultPaths.CONFIG_FILE + ")"))
-                .addOption(CommonOptions.flag("--force", "replaces this host's settings with the cluster's"))
-                .addOption(
-                        CommonOptions.flag(
-                                "--accept-commands",
-                                "also copies scripts, hooks, routes and other settings that act with root's rights (default: asks, or leaves them out)"))
+                        "--output",
+                        "FILE",
+                        "Write the configuration to FILE (default: " + DefaultPaths.CONFIG_FILE + ")"))
+                .addOption(CommonOptions.flag(
+                        "--force",
+                        "Replace this host's configuration with the cluster's, and ignore any keepalived.conf"))
+                .addOption(CommonOptions.flag(
+                        "--accept-commands",
+                        "Also copy scripts, hooks, routes and other settings that act with root privileges"
+                                + " (default: prompt, or omit them if prompting is not possible)"))
                 .addOption(CommonOptions.runDirOption());
     }
 

@@ -19,13 +19,19 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
     @Override
     public CommandSpec spec() {
         if (!on) {
-            return CommonOptions.command("off", "Lets this host hold addresses again.")
+            return CommandHelp.of("off", "Take this host out of maintenance mode")
+                    .paragraph("The host can own VIPs again, and alerts about it resume.")
+                    .toSpec()
                     .addOption(CommonOptions.runDirOption());
         }
-        return CommonOptions.command(
-                        "on",
-                        "Hands this host's addresses over and silences alarms about it, also across reboots. Its containers keep running.")
-                .addOption(CommonOptions.flag("--force", "gives the addresses up even if no other host takes them"))
+        return CommandHelp.of("on", "Put this host into maintenance mode")
+                .paragraph("Hands this host's VIPs over to other hosts and silences alerts about it until you run"
+                        + " 'holdfast maintenance off', even across reboots. The Swarm node is not drained, so its"
+                        + " containers keep running.")
+                .example("Prepare this host for planned work", "sudo holdfast maintenance on")
+                .toSpec()
+                .addOption(CommonOptions.flag(
+                        "--force", "Release the VIPs even if no other host takes over, which leaves them unreachable"))
                 .addOption(CommonOptions.runDirOption());
     }
 

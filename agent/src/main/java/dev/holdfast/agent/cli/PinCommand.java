@@ -38,20 +38,29 @@ record PinCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command(
-                        "pin",
-                        "Keeps services on the hosts that have their data. Without an argument, only lists those at risk.")
+        return CommandHelp.of("pin", "Pin stateful services to the hosts that have their data")
+                .paragraph("A pin is a placement constraint that prevents Swarm from moving a service away from its"
+                        + " volumes. Without SERVICE or --all, the command only lists the services that are at risk."
+                        + " Run it on a manager.")
+                .paragraph("Pinning does not restart running tasks, but a pinned service is down whenever its host"
+                        + " is down. Add the printed constraints to your stack file, because the next 'docker stack"
+                        + " deploy' removes them otherwise.")
+                .example("List the services that are at risk", "sudo holdfast pin")
+                .example("Pin them", "sudo holdfast pin --all")
+                .example("Pin one service without a prompt", "sudo holdfast pin --yes shop_db")
+                .toSpec()
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("SERVICE")
                         .type(List.class)
                         .auxiliaryTypes(String.class)
                         .arity("0..*")
-                        .description("a name, as docker service ls shows it")
+                        .description("Name of a service, as shown by 'docker service ls'")
                         .build())
                 .addOption(CommonOptions.flag(
                         "--all",
-                        "all services at risk; names those that it leaves out, such as proxies and name servers"))
-                .addOption(CommonOptions.flag("--yes", "does not ask"))
+                        "Pin all services that are at risk, and report those that are skipped, such as proxies"
+                                + " and DNS servers"))
+                .addOption(CommonOptions.flag("--yes", "Do not prompt for confirmation"))
                 .addOption(CommonOptions.runDirOption());
     }
 

@@ -21,7 +21,10 @@ record ReloadCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("reload", "Applies the changed configuration. An invalid file changes nothing.")
+        return CommandHelp.of("reload", "Reload the configuration file")
+                .paragraph("Applies the file on this host without restarting the agent. If the file is invalid, the"
+                        + " agent keeps its current configuration.")
+                .toSpec()
                 .addOption(CommonOptions.runDirOption());
     }
 

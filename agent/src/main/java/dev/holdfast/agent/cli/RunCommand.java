@@ -19,14 +19,17 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("run", "Runs the agent until TERM or INT; HUP reloads the configuration.")
-                .addArgGroup(ConfigFileOptions.options())
+        return CommandHelp.of("run", "Run the agent in the foreground")
+                .paragraph("The systemd unit and the container run this command for you. SIGTERM or SIGINT hands the"
+                        + " VIPs over and stops the agent, and SIGHUP reloads the configuration.")
+                .toSpec()
+                .addArgGroup(ConfigFileOptions.options(DefaultPaths.CONFIG_FILE.toString()))
                 .addOption(ConfigFileOptions.configIdOption())
                 .addOption(CommonOptions.runDirOption())
                 .addOption(CommonOptions.pathOption(
                         "--state-dir",
                         "DIR",
-                        "for state that must survive a restart (" + DefaultPaths.STATE_DIR + ")"));
+                        "Directory for persistent state (default: " + DefaultPaths.STATE_DIR + ")"));
     }
 
     @Override

@@ -23,14 +23,30 @@ import picocli.CommandLine.ParseResult;
 record SetCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        String valueHelp =
-                "policy: guarded or observe. witnesses: gateway, ADDRESS or tcp:HOST:PORT, with commas between."
-                        + " alerts: a URL, or off. - reads it from standard input";
-        return CommonOptions.command("set", "Changes the policy, the witnesses or the alert URL on all hosts.")
-                .addPositional(CommonOptions.argument("KEY", "1", "policy, witnesses or alerts"))
-                .addPositional(CommonOptions.argument("VALUE", "1", valueHelp).toBuilder()
-                        .index("1")
-                        .build())
+        return CommandHelp.of("set", "Change a cluster-wide setting")
+                .paragraph("Changes the setting on all hosts. A value in a host's own configuration file takes"
+                        + " precedence on that host. There are three settings.")
+                .paragraph("'policy' controls what Holdfast may change in Docker. With 'guarded' (the default), it"
+                        + " makes protective repairs and forces a new cluster after a quorum loss, which can cause"
+                        + " split-brain during a network partition. With 'manual', it makes the same repairs, but on"
+                        + " quorum loss it sends a critical alert and waits for 'holdfast heal now'. With 'observe',"
+                        + " it starts no change in Docker.")
+                .paragraph("'witnesses' lists the targets that a host must reach before it forces a new cluster"
+                        + " automatically. Separate them with commas. Each is 'gateway' (the default), an IP"
+                        + " address, or 'tcp:HOST:PORT'.")
+                .paragraph("'alerts' is the URL that receives notifications, or 'off'.")
+                .example("Never force a new cluster automatically", "sudo holdfast set policy manual")
+                .example(
+                        "Use the default gateway and a file server as witnesses",
+                        "sudo holdfast set witnesses gateway,tcp:192.168.1.10:445")
+                .example("Keep a secret URL out of the shell history", "sudo holdfast set alerts - < alert-url.txt")
+                .toSpec()
+                .addPositional(
+                        CommonOptions.argument("KEY", "1", "Setting to change: 'policy', 'witnesses' or 'alerts'"))
+                .addPositional(
+                        CommonOptions.argument("VALUE", "1", "New value, or '-' to read it from stdin").toBuilder()
+                                .index("1")
+                                .build())
                 .addOption(CommonOptions.runDirOption());
     }
 

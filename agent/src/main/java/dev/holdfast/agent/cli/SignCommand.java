@@ -19,8 +19,12 @@ import picocli.CommandLine.ParseResult;
 record SignCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("sign", "Signs the adverts of all hosts, once the last keepalived is gone.")
-                .addOption(CommonOptions.flag("--yes", "does not ask whether all hosts have joined"))
+        return CommandHelp.of("sign", "Require signed VRRP advertisements on all hosts")
+                .paragraph("This is the last step of a migration from keepalived. Run it only after every host has"
+                        + " joined the cluster, because a host that still runs keepalived, or has not joined, would"
+                        + " stop accepting the advertisements and claim the VIP too.")
+                .toSpec()
+                .addOption(CommonOptions.flag("--yes", "Do not prompt to confirm that all hosts have joined"))
                 .addOption(CommonOptions.runDirOption());
     }
 

@@ -27,18 +27,28 @@ record StatusCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("status", "Shows who holds each address, who is next, and the state of each host.")
-                .addPositional(CommonOptions.argument(
-                        "HOST",
-                        "0..1",
-                        "details of one host, with what its healing waits for: its name, its address, or " + THIS_HOST))
+        return CommandHelp.of("status", "Show the state of the VIPs, the hosts and the Swarm")
+                .paragraph("Lists the MASTER of each VIP, the host that would take over next, and all current"
+                        + " problems. With HOST, shows the details of one host, including what its quorum recovery"
+                        + " is waiting for.")
+                .example("Show an overview of the cluster", "holdfast status")
+                .example("Show the details of one host", "holdfast status cube02")
+                .example("Check for errors from a script", "holdfast status --check > /dev/null")
+                .toSpec()
+                .addPositional(
+                        CommonOptions.argument("HOST", "0..1", "Name or IP address of a host, or '" + THIS_HOST + "'"))
                 .addOption(CommonOptions.flag(
-                        "--all", "all hosts (the default for text); with --json, the status of each"))
-                .addOption(CommonOptions.flag("--json", "the same as /api/v1/status"))
+                        "--all", "Include all hosts in the JSON output (the text overview always includes them)"))
                 .addOption(CommonOptions.flag(
-                        "--check", "exit with 1 if there is an error on any host, or on HOST; warnings don't count"))
-                .addOption(CommonOptions.flag("--verbose", "also lists every consequence of a problem"))
-                .addOption(CommonOptions.flag("--watch", "refreshes every second until Ctrl-C; needs a terminal"))
+                        "--json",
+                        "Print JSON instead of text: one host, as in /api/v1/status, or all hosts with --all or"
+                                + " with --check and no HOST"))
+                .addOption(CommonOptions.flag(
+                        "--check",
+                        "Exit with status 1 if any host (or HOST, if given) has an error; warnings are ignored"))
+                .addOption(CommonOptions.flag("--verbose", "Also list the problems that result from another problem"))
+                .addOption(CommonOptions.flag(
+                        "--watch", "Refresh every second until you press Ctrl-C (requires a terminal)"))
                 .addOption(CommonOptions.runDirOption());
     }
 

@@ -20,11 +20,13 @@ import picocli.CommandLine.ParseResult;
 record TokenCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("token", "Prints the token for holdfast join. Makes one if this host has none.")
+        return CommandHelp.of("token", "Print the cluster token")
+                .paragraph("Other hosts need the token for 'holdfast join'. Keep it secret, because it lets any host"
+                        + " join the cluster. If this host has no token yet, the command generates one and reloads"
+                        + " the agent.")
+                .toSpec()
                 .addOption(CommonOptions.pathOption(
-                        "-c",
-                        "FILE",
-                        "the configuration (default: the running agent's, or " + DefaultPaths.CONFIG_FILE + ")"))
+                        "-c", "FILE", "Configuration (default: " + ConfigFileOptions.RUNNING_AGENTS_FILE + ")"))
                 .addOption(CommonOptions.runDirOption());
     }
 

@@ -18,18 +18,26 @@ record WhatIfCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command(
-                        "whatif", "Shows what a loss would do to addresses, Swarm and services. Changes nothing.")
+        CommandSpec command = CommandHelp.of("whatif", "Predict the impact of a failure")
+                .paragraph("Shows what would happen to the VIPs, the Swarm and its services if the given hosts,"
+                        + " networks or witnesses failed. The command changes nothing. Run it on a manager.")
+                .example("Predict the loss of one host", "sudo holdfast whatif --lose cube01")
+                .example("Predict the loss of two hosts at once", "sudo holdfast whatif --lose cube01,cube02")
+                .toSpec()
                 .addOption(OptionSpec.builder("--lose")
                         .required(true)
                         .paramLabel("WHAT")
                         .type(String[].class)
                         .splitRegex(",")
                         .description(
-                                "a host (cube01, 192.168.1.60), a network (eth1, 192.168.2.0/24) or a witness (gateway)")
+                                "What fails: hosts (cube01, 192.168.1.60), networks (eth1, 192.168.2.0/24) or witnesses"
+                                        + " (gateway), separated by commas")
                         .build())
                 .addOption(CommonOptions.jsonOption())
                 .addOption(CommonOptions.runDirOption());
+        // The abbreviated synopsis would hide the required option.
+        command.usageMessage().customSynopsis("holdfast whatif [OPTIONS] --lose WHAT[,WHAT...]");
+        return command;
     }
 
     @Override

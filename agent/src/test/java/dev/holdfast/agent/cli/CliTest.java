@@ -302,11 +302,11 @@ class CliTest {
     }
 
     @Test
-    void helpListsEveryCommandOnceWithEverydayCommandsFirst() {
+    void helpListsEveryCommandOnceWithCommonCommandsFirst() {
         assertThat(run("help")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
-                .containsPattern("Every day:\n  status ")
-                .containsSubsequence("Every day:", "Set-up:");
+                .containsPattern("Common Commands:\n  status ")
+                .containsSubsequence("Common Commands:", "Setup Commands:");
         CliFixtures.nonInteractive(new PrintWriter(out), new PrintWriter(err))
                 .buildRootSpec()
                 .subcommands()
