@@ -17,6 +17,7 @@ services:
       HOLDFAST_TOKEN:
       HOLDFAST_INTERFACE:
       HOLDFAST_ALERTS:
+      HOLDFAST_POLICY:
       HOLDFAST_PRIORITY:
       HOLDFAST_VIRTUAL_ROUTER_ID:
     # The agent manages the host's IP addresses, and sends and receives VRRP on the host's interfaces.

@@ -33,7 +33,7 @@
 
     - name: Run holdfast init
       ansible.builtin.command:
-        argv: "{{ ['holdfast', 'init', '--yes', '--vip', holdfast_vip] + holdfast_init_options }}"
+        argv: "{{ ['holdfast', 'init', '--yes', '--vip', holdfast_vip, '--policy', holdfast_policy] + holdfast_init_options }}"
       changed_when: true
 
 - name: Join the cluster

@@ -7,6 +7,12 @@
     fail_msg: "Set holdfast_url to an https:// address, set holdfast_vip, and set serial: 1 on the play."
     quiet: true
 
+- name: Validate the policy
+  ansible.builtin.assert:
+    that: holdfast_policy in ['guarded', 'manual', 'observe']
+    fail_msg: "Set holdfast_policy to guarded, manual or observe."
+    quiet: true
+
 - name: Check whether Holdfast is installed
   ansible.builtin.stat:
     path: /usr/lib/holdfast/bin/holdfast

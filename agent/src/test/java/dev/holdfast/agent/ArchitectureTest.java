@@ -116,7 +116,7 @@ class ArchitectureTest {
         noClasses()
                 .that()
 
-                // The last two choose that policy in place of an unknown one.
+                // EffectiveSettings and EnumDefaults choose that policy in place of an unknown one.
                 .doNotBelongToAnyOf(HealMode.class, EffectiveSettings.class, EnumDefaults.class)
                 .should()
                 .accessField(HealMode.class, "OBSERVE")

@@ -2,6 +2,7 @@ package dev.holdfast.config;
 
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import java.net.InetSocketAddress;
 import java.util.List;
 
@@ -34,9 +35,9 @@ public record HoldfastConfig(
      * operator who pauses healing with {@code holdfast set} does not want a script to take over.
      */
     public boolean scriptsMayForce() {
-        return vrrp.scriptsMayForce()
-                || !swarm.enabled()
-                || !swarm.heal().mode().repairsAutomatically();
+        boolean fileTurnsHealingOff = local.overridden().contains(SettingKey.POLICY)
+                && !swarm.heal().mode().repairsAutomatically();
+        return vrrp.scriptsMayForce() || !swarm.enabled() || fileTurnsHealingOff;
     }
 
     /**

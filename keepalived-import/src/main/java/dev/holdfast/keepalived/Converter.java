@@ -362,7 +362,7 @@ final class Converter implements TrackerAndRuleLookup {
         });
         writer.close();
         writer.comment(
-                "Swarm healing has no line in keepalived.conf. It is on, with the guarded policy; to turn it off:");
+                "Swarm healing has no line in keepalived.conf. It is on, by default with the guarded policy; to turn it off:");
         writer.comment("swarm.enabled = false");
         writer.close();
         return writer;

@@ -186,6 +186,11 @@ public final class AgentProcess implements AutoCloseable {
         return tryCommand(arguments).orThrow().out();
     }
 
+    /** The same for a command that may take longer than usual. */
+    public String command(Duration limit, String... arguments) {
+        return tryCommand(limit, arguments).orThrow().out();
+    }
+
     /** The same for a command that may fail. */
     Command.Output tryCommand(String... arguments) {
         return tryCommand(Await.LIMIT, arguments);

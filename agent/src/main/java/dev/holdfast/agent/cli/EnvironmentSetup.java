@@ -5,6 +5,7 @@ import dev.holdfast.agent.cli.init.EnvironmentSettings;
 import dev.holdfast.agent.cli.init.EnvironmentSettings.Variable;
 import dev.holdfast.agent.cli.init.InitDefaults;
 import dev.holdfast.agent.cli.init.JoinClient;
+import dev.holdfast.agent.cli.init.PolicyChoice;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
@@ -15,6 +16,7 @@ import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
@@ -77,6 +79,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                 settings.get(Variable.TOKEN, ClusterSecret::parse).orElseThrow();
         Optional<URI> alerts = settings.get(Variable.ALERTS, EffectiveSettings::parseSharedAlertUrl)
                 .flatMap(url -> url);
+        Optional<HealMode> policy = settings.get(Variable.POLICY, EffectiveSettings::parsePolicy);
         IpAddress vip =
                 settings.get(Variable.VIP, VipAddress::parse).orElseThrow().address();
         int id = settings.get(Variable.VIRTUAL_ROUTER_ID, InitWizard::parseRouterId)
@@ -85,6 +88,9 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
         try (ConfigDraft draft = new ConfigDraft(file, header + chooseText(settings, secret, previous))) {
             draft.setSecret(secret);
             alerts.ifPresent(url -> draft.set("alerts.initial-url", url.toString()));
+            if (policy.isPresent()) {
+                writePolicy(policy.get(), draft);
+            }
             findRouter(draft.check().config(), vip)
                     .map(InstanceSpec::virtualRouterId)
                     .filter(actual -> actual != id)
@@ -101,6 +107,22 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                     .println("warning: " + Variable.ALERTS
                             + " is only the first value. To change it on all hosts: sudo holdfast set alerts URL");
         }
+    }
+
+    /** Warns if the draft, which stems from this host's previous file or from the cluster, has another policy. */
+    private void writePolicy(HealMode policy, ConfigDraft draft) throws ConfigException, IOException {
+        if (draft.check()
+                .config()
+                .local()
+                .initialPolicy()
+                .filter(former -> former != policy)
+                .isPresent()) {
+            output.err()
+                    .println(HostCommands.adapt("warning: " + Variable.POLICY
+                            + " only sets the initial policy, and this cluster already has one. To change it on all hosts, run: sudo holdfast set policy "
+                            + policy.label()));
+        }
+        new PolicyChoice(policy).writeTo(draft);
     }
 
     private Optional<HoldfastConfig> loadPrevious() {

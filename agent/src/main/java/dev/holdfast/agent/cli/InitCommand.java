@@ -2,6 +2,7 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.cli.init.InitConfigFile;
+import dev.holdfast.agent.cli.init.PolicyChoice;
 import dev.holdfast.agent.cluster.survey.ContainerSetup;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
@@ -16,7 +17,9 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.KeepalivedImporter;
 import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import java.io.IOException;
 import java.net.URI;
@@ -46,6 +49,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private static final Path STDOUT = Path.of("-");
     private static final String SHARE_TOKEN_HINT =
             "Then give them one token: sudo holdfast token on one host, and sudo holdfast join THAT_HOST on the others.";
+    private static final String POLICY_MAY_BE_SET =
+            "warning: if this host's cluster already has a policy or a witness, it keeps them. To check, run: sudo holdfast get";
     private static final Set<String> UNSUPPORTED_KEEPALIVED_BLOCKS =
             Set.of("virtual_server", "static_ipaddress", "static_routes", "static_rules");
 
@@ -90,6 +95,11 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "--alerts",
                         "URL",
                         "Send notifications from all hosts to URL, such as an ntfy topic (default: off)"))
+                .addOption(CommonOptions.option(
+                        "--policy",
+                        "POLICY",
+                        "Set the cluster's initial policy: 'guarded' recovers a lost quorum automatically, 'manual' waits for"
+                                + " 'holdfast heal now', and 'observe' only reports (default: guarded)"))
                 .addOption(CommonOptions.pathOption(
                         "--output",
                         "FILE",
@@ -111,6 +121,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             return ExitCode.USAGE;
         }
         try {
+            PolicyChoice policy = new PolicyChoice(
+                    EffectiveSettings.parsePolicy(parsed.matchedOptionValue("--policy", HealMode.GUARDED.label())));
             boolean hasExistingConfig = !file.equals(STDOUT) && ConfigDraft.hasSettings(file);
             boolean force = parsed.hasMatchedOption("--force");
             if (hasExistingConfig && !force) {
@@ -119,7 +131,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             }
             boolean canImport = !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf);
             if (canImport && confirm(parsed, "Take over " + keepalivedConf + "?", /* defaultAnswer= */ true)) {
-                return importKeepalived(parsed, file);
+                return importKeepalived(parsed, policy, file);
             }
 
             if (!parsed.hasMatchedOption("--vip") && !canImport) {
@@ -135,7 +147,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             // an address conflict.
             boolean allowAddressConflict = force && !hasExistingConfig;
             InitWizard.VipLocation location = wizard.chooseVip(allowAddressConflict);
-            return createConfiguration(parsed, wizard, location, file);
+            return createConfiguration(parsed, wizard, location, policy, file);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         } catch (InitRefusedException | EngineException e) {
@@ -161,7 +173,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /** Imports the keepalived.conf, writes the result, and offers to switch the services. */
-    private ExitCode importKeepalived(ParseResult parsed, Path file)
+    private ExitCode importKeepalived(ParseResult parsed, PolicyChoice policy, Path file)
             throws ConfigException, IOException, InterruptedException {
         KeepalivedImporter.ImportResult imported = KeepalivedImporter.importForThisHost(keepalivedConf);
         output.printWarnings(imported.warnings());
@@ -175,6 +187,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 EffectiveSettings.parseSharedAlertUrl(parsed.matchedOptionValue("--alerts", EffectiveSettings.OFF));
         checkAndWrite(
                 createDraft(parsed, file, imported.hocon(), alertUrl),
+                policy,
                 imported.warnings(),
                 file,
                 "Wrote " + file + ", for this host. Run holdfast init on the other hosts too.\n" + SHARE_TOKEN_HINT);
@@ -221,7 +234,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     /** Writes a new configuration, offers to start the service, and prints the steps for the other hosts. */
     private ExitCode createConfiguration(
-            ParseResult parsed, InitWizard wizard, InitWizard.VipLocation location, Path file)
+            ParseResult parsed, InitWizard wizard, InitWizard.VipLocation location, PolicyChoice policy, Path file)
             throws ConfigException, IOException, InitRefusedException, InterruptedException {
         InitConfigFile configFile = wizard.collectSettings(location);
         String address = location.vip().address().toString();
@@ -245,7 +258,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                                 + ", with mode 600. To make one: openssl rand -hex 32");
             }
         }
-        checkAndWrite(draft, List.of(), file, "Wrote " + file + ".");
+        checkAndWrite(draft, policy, List.of(), file, "Wrote " + file + ".");
         if (file.equals(STDOUT)) {
             return ExitCode.DONE;
         }
@@ -280,15 +293,17 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /**
-     * Checks the configuration, then prints or writes it.
+     * Adds the policy to the configuration, checks it, and then prints or writes it.
      *
      * @param printedWarnings warnings that were printed already
      * @param nextSteps the message to print after writing
      */
-    private void checkAndWrite(ConfigDraft draft, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
+    private void checkAndWrite(
+            ConfigDraft draft, PolicyChoice policy, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
             throws ConfigException, IOException {
         boolean toStdout = file.equals(STDOUT);
         try (draft) {
+            policy.writeTo(draft);
             LoadedConfig loaded = toStdout
                     ? HoconLoader.ofThisHost().forCheck().load("the configuration", draft.text())
                     : draft.check();
@@ -298,11 +313,19 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     .filter(warning -> !alreadyPrinted.contains(warning.text()))
                     .toList());
             adviseOnSwarm();
-            output.err().flush();
+            String policySummary = HostCommands.adapt(
+                    policy.describe(DefaultGateway.defaultRoute().map(DefaultGateway.DefaultRoute::gateway)));
             if (toStdout) {
+                output.err().print(policySummary);
+                output.err().flush();
                 output.out().print(draft.text());
             } else {
+                if (ConfigDraft.hasSettings(file)) {
+                    output.err().println(HostCommands.adapt(POLICY_MAY_BE_SET));
+                }
+                output.err().flush();
                 draft.commit();
+                output.out().print(policySummary);
                 output.out().println(nextSteps);
             }
         }

@@ -15,6 +15,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.AllowedAddress;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
@@ -22,11 +23,11 @@ import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import java.net.InetAddress;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -206,8 +207,8 @@ public final class ClusterVrrpBridge implements LocalMember {
     }
 
     @Override
-    public synchronized Optional<URI> initialAlertUrl() {
-        return config.local().initialAlertUrl();
+    public synchronized Map<SettingKey, String> initialSettings() {
+        return config.local().initialValues();
     }
 
     @Override

@@ -3,10 +3,13 @@ package dev.holdfast.agent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.agent.cli.init.PolicyChoice;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.runtime.DefaultPaths;
+import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.ConfigLoader;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -188,10 +191,36 @@ class InitCommandTest {
         return new ScriptedTerminal("");
     }
 
-    private ExitCode init(Terminal terminal, Path keepalived, Path file) {
+    private ExitCode init(Terminal terminal, Path keepalived, Path file, String... options) {
         InitCommand init =
                 new InitCommand(new Output(new PrintWriter(out), new PrintWriter(err), terminal), keepalived);
-        return init.run(new CommandLine(init.spec()).parseArgs("--output", file.toString()));
+        List<String> arguments = new ArrayList<>(List.of("--output", file.toString()));
+        arguments.addAll(List.of(options));
+        return init.run(new CommandLine(init.spec()).parseArgs(arguments.toArray(String[]::new)));
+    }
+
+    @Test
+    void writesAndPrintsChosenPolicyWithoutOverridingTheCluster() throws Exception {
+        Path keepalived = Files.writeString(folder.resolve("keepalived.conf"), KEEPALIVED);
+        Path file = folder.resolve("holdfast.conf");
+
+        assertThat(init(acceptingImport(), keepalived, file, "--policy", "manual"))
+                .isEqualTo(ExitCode.DONE);
+
+        assertThat(out.toString())
+                .startsWith(new PolicyChoice(HealMode.MANUAL).describe(Optional.empty()) + "Wrote " + file);
+        HoldfastConfig config = ConfigLoader.loadForCheck(file).config();
+        assertThat(config.swarm().heal().mode()).isEqualTo(HealMode.MANUAL);
+        assertThat(config.local().overridden()).isEmpty();
+    }
+
+    @Test
+    void rejectsUnknownPolicyBeforeWritingAnything() {
+        Path file = folder.resolve("holdfast.conf");
+
+        assertThatThrownBy(() -> init(acceptingImport(), folder.resolve("none"), file, "--policy", "brave"))
+                .hasMessage("the policy must be guarded, manual or observe");
+        assertThat(file).doesNotExist();
     }
 
     @Test

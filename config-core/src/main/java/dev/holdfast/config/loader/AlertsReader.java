@@ -7,6 +7,7 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.io.IOException;
 import java.net.URI;
@@ -32,9 +33,11 @@ final class AlertsReader {
      *
      * @param overridden the cluster-wide settings for which the file has a value of its own
      */
-    static LocalSettings readLocalSettings(HoconSection alerts, Set<SettingKey> overridden) {
+    static LocalSettings readLocalSettings(
+            HoconSection alerts, Set<SettingKey> overridden, Optional<HealMode> initialPolicy) {
         return new LocalSettings(
                 overridden,
+                initialPolicy,
                 alerts.readOptional("format", ValueType.oneOf(Format.class)),
                 alerts.readOptional("initial-url", ACCEPTED_URL, AlertsReader::parseUrl));
     }

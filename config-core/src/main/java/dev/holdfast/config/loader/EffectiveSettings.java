@@ -89,7 +89,12 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
         };
     }
 
-    private static HealMode parsePolicy(String value) {
+    /**
+     * Parses the name of a policy.
+     *
+     * @throws IllegalArgumentException with a message that lists the accepted names
+     */
+    public static HealMode parsePolicy(String value) {
         return LabelledEnum.parse(HealMode.class, value)
                 .orElseThrow(() -> new IllegalArgumentException("the policy must be guarded, manual or observe"));
     }

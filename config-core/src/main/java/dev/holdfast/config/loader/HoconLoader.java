@@ -238,7 +238,9 @@ public final class HoconLoader {
                 new PeersReader(report, secretFiles).read(holdfast.section("peers"), instanceReader.virtualAddresses());
         HoconSection alertsSection = holdfast.secretSection("alerts");
         LocalSettings local = AlertsReader.readLocalSettings(
-                alertsSection, findOverriddenSettings(swarmSection.section("heal"), alertsSection));
+                alertsSection,
+                findOverriddenSettings(swarmSection.section("heal"), alertsSection),
+                swarmReader.initialPolicy());
         AlertsConfig alerts = AlertsReader.read(alertsSection, local, writers, report);
         holdfast.rejectUnknownKeys();
         if (!swarm.enabled() && vrrpConfig.tracksSwarm()) {

@@ -37,6 +37,8 @@ final class SwarmReader {
     private final ConfigReport report;
     private final Map<String, String> environment;
 
+    private Optional<HealMode> initialPolicy = Optional.empty();
+
     SwarmReader(ConfigReport report, Map<String, String> environment) {
         this.report = report;
         this.environment = environment;
@@ -69,8 +71,15 @@ final class SwarmReader {
         return new SwarmConfig(enabled, dockerHost, advertise, heal, vips);
     }
 
+    /** Returns the value of {@code heal.initial-policy}, once {@link #read} has run. */
+    Optional<HealMode> initialPolicy() {
+        return initialPolicy;
+    }
+
     private HealConfig readHeal(HoconSection heal, Set<InetAddress> vips, boolean isDefaultSocket) {
-        HealMode policy = heal.read("policy", ValueType.oneOf(HealMode.class));
+        HealMode ownOrDefault = heal.read("policy", ValueType.oneOf(HealMode.class));
+        initialPolicy = heal.readOptional("initial-policy", ValueType.oneOf(HealMode.class));
+        HealMode policy = heal.has("policy") ? ownOrDefault : initialPolicy.orElse(ownOrDefault);
         Duration hold = heal.read("hold", ValueType.duration(MIN_HOLD, HOUR));
         List<HoconSection.ListItem<Witness>> witnesses =
                 heal.readList("witnesses", ACCEPTED_WITNESSES, text -> parseWitness(text, vips));

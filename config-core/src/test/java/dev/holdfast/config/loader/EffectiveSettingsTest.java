@@ -6,6 +6,7 @@ import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,6 +28,9 @@ class EffectiveSettingsTest {
             node = a                           | POLICY    | observe          | observe
             swarm.heal.policy = guarded        | POLICY    | observe          | guarded
             node = a                           | POLICY    | eager            | observe
+            node = a                           | POLICY    | manual           | manual
+            swarm.heal.policy = manual         | POLICY    | guarded          | manual
+            swarm.heal.initial-policy = manual | POLICY    | guarded          | guarded
             node = a                           | WITNESSES | tcp:h:1 10.0.0.1 | 10.0.0.1,tcp:h:1
             node = a                           | WITNESSES | 10.0.0.70        | gateway
             swarm.heal.witnesses = [10.0.0.2]  | WITNESSES | 10.0.0.1         | 10.0.0.2
@@ -40,6 +44,15 @@ class EffectiveSettingsTest {
         assertThat(EffectiveSettings.of(loadFile(keys), MemberList.EMPTY.set(key, clusterValue, "b", 1))
                         .value(key))
                 .isEqualTo(expected);
+    }
+
+    @Test
+    void usesAndPublishesInitialPolicyUntilClusterHasOne() throws ConfigException {
+        HoldfastConfig file = loadFile("swarm.heal.initial-policy = manual");
+
+        assertThat(EffectiveSettings.of(file, MemberList.EMPTY).value(SettingKey.POLICY))
+                .isEqualTo("manual");
+        assertThat(file.local().initialValues()).isEqualTo(Map.of(SettingKey.POLICY, "manual"));
     }
 
     @Test

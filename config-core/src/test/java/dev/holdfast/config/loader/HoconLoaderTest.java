@@ -248,7 +248,10 @@ class HoconLoaderTest {
         assertThat(config.alerts()).isEqualTo(AlertsConfig.DISABLED);
         assertThat(config.local())
                 .isEqualTo(new LocalSettings(
-                        Set.of(SettingKey.POLICY, SettingKey.WITNESSES), Optional.empty(), Optional.empty()));
+                        Set.of(SettingKey.POLICY, SettingKey.WITNESSES),
+                        /* initialPolicy= */ Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty()));
     }
 
     @Test

@@ -254,6 +254,8 @@ class ScriptAnalysisTest {
     @CsvSource({
         "node = a, false",
         "swarm.heal.policy = observe, true",
+        "swarm.heal.policy = manual, false",
+        "swarm.heal.initial-policy = observe, false",
         "swarm.enabled = false, true",
         "vrrp.scripts-may-force = true, true"
     })

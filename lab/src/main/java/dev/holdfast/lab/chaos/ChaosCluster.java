@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 
 /**
  * The shop as a stack, on three managers and a worker that are set up as the README says. PostgreSQL has a constraint
@@ -84,8 +85,8 @@ final class ChaosCluster {
     private int release;
     private Optional<String> catalogHost = Optional.empty();
 
-    /** Deploys the shop, with Redis tied to its host by the stack file. */
-    ChaosCluster(Lab lab, FailoverTool tool) {
+    /** Deploys the shop, with Redis tied to its host by the stack file. The options are passed to {@code holdfast init}. */
+    ChaosCluster(Lab lab, FailoverTool tool, String... initOptions) {
         swarm = SwarmCluster.empty(lab, MANAGERS, HOSTS.subList(3, 4));
         client = lab.host("client");
         client.write("stack.yml", STACK.formatted(Shop.stackMounts()));
@@ -97,7 +98,11 @@ final class ChaosCluster {
             messages.add(new Delivery(Instant.now(), message));
             note(message.toString());
         });
-        machines = new Machines(swarm, tool, "--alerts", AlertReceiver.URL);
+        machines = new Machines(
+                swarm,
+                tool,
+                Stream.concat(Stream.of("--alerts", AlertReceiver.URL), Stream.of(initOptions))
+                        .toArray(String[]::new));
         Shop.awaitCatalog(swarm.engines(), Await.LIMIT);
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.swarm.InMemoryStateFolder;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
@@ -66,6 +67,17 @@ class HealRequestsAndEpochsTest {
                         .handlePeerRequest("b", new PeerRequest.Heal())
                         .describeFailure())
                 .startsWith("policy-observe");
+    }
+
+    @Test
+    void rejectsPeerRequestButObeysOperatorUnderManualPolicy() {
+        withPolicy(HealMode.MANUAL).loseLeader().master(false).runSeconds(5);
+        assertThat(fixture.reconciler.handlePeerRequest("b", new PeerRequest.Heal()))
+                .isEqualTo(PeerReply.refused(Reason.POLICY_MANUAL));
+        assertThat(fixture.master(true).runSeconds(100).forceRequests).isEmpty();
+
+        assertThat(fixture.reconciler.healRequests().preview().overridden()).isEmpty();
+        assertThat(healNow().entry().orElseThrow().result()).isEqualTo(Result.SUCCESS);
     }
 
     @Test

@@ -189,6 +189,11 @@ final class ForceChecker {
 
     /** Checks a force that the host's agent is issuing now. */
     void onAgentForce(SimulatedHost host) {
+        if (scenario.has(Scenario.Trait.MANUAL_POLICY) && !host.hasHealRequest) {
+            simulation.reportViolation(
+                    Violation.Kind.FORCED_WITHOUT_REQUEST, host + " was forced under the policy manual");
+        }
+        host.hasHealRequest = false;
         Evidence evidence = evidenceByHost.get(host);
         Optional<SimulatedDocker> alreadyForced = simulation.daemons.stream()
                 .filter(other -> isCompetingForce(other, host.docker))

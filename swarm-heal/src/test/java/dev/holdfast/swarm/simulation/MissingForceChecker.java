@@ -37,7 +37,11 @@ final class MissingForceChecker {
         SimulatedDocker docker = host.docker;
         boolean lacksLeader =
                 docker.isActiveManager() && docker.perceivedLeader().isEmpty();
-        if (!lacksLeader || !host.canStartRepair() || !isResponsible(host) || simulation.raft.hasAnyQuorum()) {
+        if (!lacksLeader
+                || !host.canAct()
+                || !host.mayForceAutomatically()
+                || !isResponsible(host)
+                || simulation.raft.hasAnyQuorum()) {
             return false;
         }
         // If the host and the members that it reaches make a majority, its agent must wait for an election instead.
@@ -100,8 +104,7 @@ final class MissingForceChecker {
     private boolean isResponsible(SimulatedHost host) {
         return host.master
                 || simulation.hosts.stream()
-                        .anyMatch(
-                                other -> other.master && host.reachesAgentOf(other) && !other.has(Fault.Kind.OBSERVE));
+                        .anyMatch(other -> other.master && host.reachesAgentOf(other) && other.mayForceAutomatically());
     }
 
     /**

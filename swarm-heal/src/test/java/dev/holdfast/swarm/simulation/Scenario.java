@@ -57,6 +57,9 @@ public record Scenario(
         /** A container that ignores SIGTERM runs for up to a minute, as with a long {@code stop_grace_period}. */
         SLOW_STOPS,
 
+        /** The agents have the policy {@code manual}. */
+        MANUAL_POLICY,
+
         // The following traits occur only in hand-written scenarios.
         /** The Swarm has autolock enabled, so forcing breaks the node. */
         AUTOLOCK,

@@ -7,6 +7,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -112,10 +113,10 @@ public final class ScenarioGenerator {
     /** Adds random traits, services with data, operator interventions and faults of Docker itself. */
     private Scenario addComplications(Scenario base) {
         List<Scenario.Trait> traits = Stream.of(Scenario.Trait.values())
-                .filter(trait -> trait.compareTo(Scenario.Trait.AUTOLOCK) < 0)
+                .filter(trait -> trait.compareTo(Scenario.Trait.MANUAL_POLICY) < 0)
                 // Each trait has a chance of 40%, except for NO_REJOIN with 20%.
                 .filter(trait -> random.nextInt(trait == Scenario.Trait.NO_REJOIN ? 10 : 5) < 2)
-                .toList();
+                .collect(Collectors.toCollection(ArrayList::new));
         List<Scenario.Service> services = new ArrayList<>(base.services());
         for (int i = random.nextInt(4); i > 0; i--) {
             services.add(randomService());
@@ -132,10 +133,12 @@ public final class ScenarioGenerator {
             faults.add(randomFault(pick(SOFTWARE_FAULTS), between(30, 210)));
         }
         faults.sort(Comparator.comparingInt(Fault::startSecond));
-        return (random.nextBoolean() ? base : base.withRecommendedSetup())
-                .withTraits(traits)
-                .withServices(services)
-                .withFaults(faults);
+        Scenario setup = random.nextBoolean() ? base : base.withRecommendedSetup();
+        // This policy is rarer than the other traits, because its scenarios never reach an agent's forced recovery.
+        if (oneIn(8)) {
+            traits.add(Scenario.Trait.MANUAL_POLICY);
+        }
+        return setup.withTraits(traits).withServices(services).withFaults(faults);
     }
 
     private Scenario.Service randomService() {

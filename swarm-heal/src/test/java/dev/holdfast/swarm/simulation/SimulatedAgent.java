@@ -195,7 +195,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         HealConfig defaults = HealConfig.defaults();
         Witness witness = scenario.hasConfiguredWitness() ? new Witness.Host(WITNESS_ADDRESS) : new Witness.Gateway();
         HealConfig heal = new HealConfig(
-                HealMode.GUARDED,
+                usualPolicy(),
                 defaults.hold(),
                 List.of(witness),
                 defaults.backoffMin(),
@@ -225,7 +225,11 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     @Override
     public void setObserveOnly(boolean observeOnly) {
         reconciler.submit(new Observation.ConfigReloaded(
-                reconciler.world().config().withMode(observeOnly ? HealMode.OBSERVE : HealMode.GUARDED)));
+                reconciler.world().config().withMode(observeOnly ? HealMode.OBSERVE : usualPolicy())));
+    }
+
+    private HealMode usualPolicy() {
+        return scenario.has(Scenario.Trait.MANUAL_POLICY) ? HealMode.MANUAL : HealMode.GUARDED;
     }
 
     @Override

@@ -54,6 +54,9 @@ final class SimulatedHost {
     /** Whether the host is the VRRP MASTER of any virtual address. */
     boolean master;
 
+    /** Whether an operator has run {@code holdfast heal now} here, and no force has answered that request yet. */
+    boolean hasHealRequest;
+
     /** For each virtual address, when the VRRP take-over timer was last reset. */
     final long[] lastAdvertAt;
 
@@ -130,6 +133,11 @@ final class SimulatedHost {
     /** Returns whether the agent can act and its policy allows new repairs. */
     boolean canStartRepair() {
         return canAct() && !has(Fault.Kind.OBSERVE);
+    }
+
+    /** Returns whether the policy lets the agent force a new cluster, or ask another agent to, without a request. */
+    boolean mayForceAutomatically() {
+        return !has(Fault.Kind.OBSERVE) && !simulation.scenario.has(Scenario.Trait.MANUAL_POLICY);
     }
 
     boolean isRefusing(Reason... reasons) {

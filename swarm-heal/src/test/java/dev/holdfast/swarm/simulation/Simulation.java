@@ -339,6 +339,7 @@ final class Simulation implements AutoCloseable {
             case RESTORED -> host(fault.host()).docker.replica = backup;
             case HEAL_NOW -> {
                 AgentProcess process = host(fault.host()).process;
+                host(fault.host()).hasHealRequest = true;
                 process.start(process.agent::healNow);
             }
             default -> {}

@@ -114,6 +114,18 @@ class SwarmSimulationTest {
         assertThat(runsPinnedByWatchdog).isPositive();
     }
 
+    @Test
+    void recoversCompletelyOnRequestUnderManualPolicy() {
+        Scenario scenario = readScenario("manual-recovery");
+
+        SimulationRunner results = runExpectingNoViolation(scenario::withSeed, /* count= */ 4);
+
+        assertThat(results.actionCounts)
+                .containsEntry(Action.FORCE, 4)
+                .containsKeys(Action.PIN, Action.RESTART_DOCKER, Action.JOIN, Action.UNPIN);
+        assertThat(results.exemptionCounts.values()).containsOnly(0);
+    }
+
     static Stream<Scenario> regressions() {
         return readParagraphs("regressions").map(ScenarioFormat::parse);
     }

@@ -26,6 +26,8 @@ record Violation(Kind kind, String text, Optional<Exemption> exemption) {
         QUORUM_DESTROYED,
         /** An agent started a repair although its policy was {@code observe}. */
         ACTED_IN_OBSERVE_MODE,
+        /** An agent forced without {@code holdfast heal now} although its policy was {@code manual}. */
+        FORCED_WITHOUT_REQUEST,
         /** An agent performed an operation that its configuration disables. */
         SWITCHED_OFF,
         /** An agent exceeded the rate limit of an action. */

@@ -59,12 +59,20 @@ public final class ConfigDraft implements AutoCloseable {
      * previously appended for the same key is removed.
      */
     public void set(String key, Object value) {
-        String assignment = "holdfast." + key + " = ";
+        remove(key);
         // JSON is valid HOCON.
-        String json = JsonCodec.writeVerbatim(value);
+        text += assignment(key) + JsonCodec.writeVerbatim(value) + "\n";
+    }
+
+    /** Removes the line that {@link #set} has appended for the key, if there is one. */
+    public void remove(String key) {
         // Only a line that ends in a quote or a bracket is removed; any other may open a value of several lines.
-        String previousLine = "(?m)^" + Pattern.quote(assignment) + ".*[\"\\]]\n";
-        text = text.replaceAll(previousLine, "") + assignment + json + "\n";
+        String previousLine = "(?m)^" + Pattern.quote(assignment(key)) + ".*[\"\\]]\n";
+        text = text.replaceAll(previousLine, "");
+    }
+
+    private static String assignment(String key) {
+        return "holdfast." + key + " = ";
     }
 
     /** Sets the secret that {@link #commit} writes, and points the configuration at the secret file. */

@@ -48,6 +48,7 @@ public record EnvironmentSettings(Map<Variable, String> values) {
         TOKEN,
         INTERFACE,
         ALERTS,
+        POLICY,
         PRIORITY,
         VIRTUAL_ROUTER_ID;
 

@@ -179,13 +179,13 @@ public record InitConfigFile(
     private String renderHealingComment() {
         if (gateway.isPresent()) {
             return """
-                  # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
-                  # is not cut off: the default gateway, here %s. To only watch, on all hosts: sudo holdfast set policy observe
+                  # Under the default policy, guarded, the host that owns the VIP recovers a lost Swarm quorum if it reaches the witness:
+                  # the default gateway, here %s. To change the policy on all hosts: sudo holdfast set policy guarded|manual|observe
                 """.formatted(gateway.get().getHostAddress());
         }
         return """
-                  # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
-                  # is not cut off. There is no default gateway here: name an address that every node reaches, or nothing is healed.
+                  # Under the default policy, guarded, the host that owns the VIP recovers a lost Swarm quorum if it reaches the witness.
+                  # There is no default gateway here, so automatic recovery needs another address that every node reaches.
                   # For all hosts: sudo holdfast set witnesses ADDRESS
                 """;
     }

@@ -4,9 +4,9 @@ import dev.holdfast.config.loader.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import java.net.InetAddress;
-import java.net.URI;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -29,8 +29,8 @@ public interface LocalMember {
     /** Returns the latest senders of adverts that were signed with the cluster's token. */
     Set<InetAddress> signers();
 
-    /** Returns the alert URL to use if the cluster has none yet. */
-    Optional<URI> initialAlertUrl();
+    /** Returns the values to use for the cluster-wide settings that have none yet. */
+    Map<SettingKey, String> initialSettings();
 
     /** Returns the part of the configuration that a joining host copies. */
     SharedSettings sharedSettings() throws ConfigException;

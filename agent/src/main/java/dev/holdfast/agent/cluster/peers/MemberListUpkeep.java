@@ -2,17 +2,14 @@ package dev.holdfast.agent.cluster.peers;
 
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
-import dev.holdfast.swarm.core.peer.SettingKey;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
  * Keeps this host and the {@link MemberList} consistent with each other: applies the list to VRRP, publishes this
- * host's own entry and initial alert URL in the list, and drops the reports of removed members. It runs on
+ * host's own entry and initial settings in the list, and drops the reports of removed members. It runs on
  * {@link PeerMessenger}'s background thread, as a step of each {@link PeerDiscovery} run.
  */
 record MemberListUpkeep(Membership membership, PeerReports reports, LocalMember host) {
@@ -32,7 +29,7 @@ record MemberListUpkeep(Membership membership, PeerReports reports, LocalMember 
         MemberList.Signing signing = chooseSigningStage(settings, list);
         Member.Details localDetails = host.applyListAndDescribeHost(list);
         membership.updateLocalEntry(network, localDetails, signing);
-        publishInitialAlertUrl();
+        host.initialSettings().forEach(membership::setIfAbsent);
         dropReportsOfRemovedMembers(list);
     }
 
@@ -46,13 +43,6 @@ record MemberListUpkeep(Membership membership, PeerReports reports, LocalMember 
                 list.signing() == MemberList.Signing.OFF && !host.signers().isEmpty();
         MemberList corrected = onlyOthersSign ? list.advanceSigningTo(MemberList.Signing.STARTED) : list;
         return ClusterAdverts.signingStage(settings.config(), corrected);
-    }
-
-    private void publishInitialAlertUrl() {
-        Optional<URI> url = host.initialAlertUrl();
-        if (url.isPresent()) {
-            membership.setIfAbsent(SettingKey.ALERTS, url.get().toString());
-        }
     }
 
     private void dropReportsOfRemovedMembers(MemberList list) {

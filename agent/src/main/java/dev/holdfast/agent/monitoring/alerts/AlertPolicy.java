@@ -179,7 +179,10 @@ final class AlertPolicy {
                 .flatMap(ClusterReport.Agent::swarm)
                 .filter(swarm -> !swarm.isUndecided())
                 .isPresent();
-        return !presence.down().isEmpty() && presence.missesMajority() && !hasDecided;
+        return !presence.down().isEmpty()
+                && presence.missesMajority()
+                && !hasDecided
+                && presence.findHostAwaitingOperator().isEmpty();
     }
 
     /** Returns whether the problem began while this host may have been the isolated one, and may be about to end. */

@@ -7,6 +7,7 @@ import static dev.holdfast.agent.runtime.text.TextFormat.utc;
 
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealMode;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.StringJoiner;
@@ -28,10 +29,13 @@ final class HealText {
         text.append(prefixIfPresent(": ", swarm.lastPoll().detail()) + "\n");
         text.append(formatStaleWarning(swarm, now));
         text.append("Role: " + (swarm.master() ? "MASTER" : "not MASTER") + "\n");
-        text.append("Policy: " + swarm.policy().label() + "\n");
+        boolean isManual = swarm.policy() == HealMode.MANUAL;
+        text.append("Policy: " + swarm.policy().label()
+                + (isManual ? " (a forced recovery waits for holdfast heal now)\n" : "\n"));
         text.append("Now: %s [%s]: %s\n"
                 .formatted(plan.plan().label().replace('-', ' '), plan.reasonLabel(), plan.explanation()));
-        text.append(lineIfPresent("Until: ", plan.waitingUntil().map(TextFormat::utc)));
+        text.append(lineIfPresent(
+                "Until: ", plan.waitingUntil().filter(_ -> !isManual).map(TextFormat::utc)));
         text.append(lineIfPresent("To do: ", swarm.remedy()));
 
         text.append(lineIfPresent("Services: ", swarm.services().map(ServicesReport::text)));

@@ -22,7 +22,7 @@ public record PlanKind(Type type, Optional<Action> action) {
         WAIT,
         REFUSE,
         ACT,
-        /** The healer would act if its policy were not {@code observe}. */
+        /** The healer would act if its policy allowed it. */
         WOULD_ACT,
         /** The label comes from an agent of another version. */
         UNKNOWN

@@ -6,6 +6,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Instant;
@@ -209,7 +210,44 @@ public record Presence(List<Agent> agents, Instant now) {
                 .filter(agent -> agent.swarm()
                         .filter(swarm -> swarm.isResponsible() && swarm.is(SwarmState.NO_LEADER))
                         .isPresent())
+                // Of several MASTERs, one that may force by itself does so, whatever the policy of the others.
+                .min(Comparator.comparing(agent -> !policyOf(agent).forcesAutomatically()));
+    }
+
+    /**
+     * Returns the host whose policy {@code manual} makes a lost quorum wait for an operator. The result is empty while
+     * no manager has reported the loss, and if some host may still recover the quorum automatically.
+     */
+    public Optional<Agent> findHostAwaitingOperator() {
+        List<Agent> survivors = survivingManagers().toList();
+        if (survivors.isEmpty()) {
+            return Optional.empty();
+        }
+        // Without a healer, the MASTER is a worker or is missing. A recovery then needs both a MASTER that may ask
+        // for it and a manager that may force.
+        List<Agent> masters = agents.stream()
+                .filter(agent -> agent.swarm().filter(SwarmReport::master).isPresent())
+                .toList();
+        return findHealer()
+                .map(healer -> Stream.of(List.of(healer)))
+                .orElseGet(() -> Stream.of(survivors, masters))
+                .filter(hosts ->
+                        hosts.stream().noneMatch(agent -> policyOf(agent).forcesAutomatically()))
+                .flatMap(List::stream)
+                .filter(agent -> policyOf(agent) == HealMode.MANUAL)
                 .findFirst();
+    }
+
+    /** Returns the managers that run, but whose Docker says that there is no leader. */
+    Stream<Agent> survivingManagers() {
+        return agents.stream()
+                .filter(agent -> agent.swarm()
+                        .filter(swarm -> swarm.is(SwarmState.NO_LEADER))
+                        .isPresent());
+    }
+
+    private static HealMode policyOf(Agent agent) {
+        return agent.swarm().orElseThrow().policy();
     }
 
     /** Returns the names of the agents as in a sentence. */

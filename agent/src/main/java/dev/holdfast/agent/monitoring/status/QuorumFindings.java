@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.status;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.plan.Action;
@@ -10,6 +11,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -37,13 +39,25 @@ final class QuorumFindings {
         }
         Optional<Agent> healer = presence.findHealer();
         List<String> remedy = new ArrayList<>(presence.lost().isEmpty() ? noLeader.remedy() : List.of());
-        healer.filter(agent -> planOf(agent).plan().type() != PlanKind.Type.REFUSE)
-                .flatMap(QuorumFindings::remedyOn)
-                .ifPresent(remedy::add);
-        String outlook = healer.map(agent -> describePlan(agent, presence.now()) + describeLostReplicas(agent))
-                .orElse("");
+        Optional<Agent> manualHost = presence.findHostAwaitingOperator();
+        String outlook;
+        if (manualHost.isPresent()) {
+            outlook = " Running containers keep running, but tasks of the lost hosts are not replaced."
+                    + " Holdfast will not force a new cluster by itself, because the policy on "
+                    + manualHost.get().name() + " is manual.";
+            remedy.add(Advice.remedy(Reason.POLICY_MANUAL).orElseThrow() + "   # on "
+                    + chooseHostToForce(presence).name());
+        } else {
+            outlook = healer.map(agent -> describePlan(agent, presence.now())).orElse("");
+            healer.filter(agent -> !reportsObstacle(agent))
+                    .flatMap(QuorumFindings::remedyOn)
+                    .ifPresent(remedy::add);
+        }
+        String lostReplicas = healer.map(QuorumFindings::describeLostReplicas).orElse("");
         return noLeader.reworded(
-                        Finding.SWARM, noLeader.title(), noLeader.detail().map(detail -> detail + outlook))
+                        Finding.SWARM,
+                        noLeader.title(),
+                        noLeader.detail().map(detail -> detail + outlook + lostReplicas))
                 .withRemedy(remedy);
     }
 
@@ -61,7 +75,7 @@ final class QuorumFindings {
                     List.of()));
         }
         return presence.findHealer().stream()
-                .filter(healer -> planOf(healer).plan().type() == PlanKind.Type.REFUSE)
+                .filter(QuorumFindings::reportsObstacle)
                 .map(healer -> new Finding(
                         FindingCode.REPAIR_REFUSED,
                         Rules.FORCE.label(),
@@ -69,6 +83,25 @@ final class QuorumFindings {
                         "The reason: " + planOf(healer).explanation() + ".",
                         remedyOn(healer).stream().toList()))
                 .toList();
+    }
+
+    /**
+     * Returns the surviving manager with the newest Raft state, because a forced recovery discards whatever its host
+     * has missed. Equal versions can hide a shorter log, which only a host's own refusal reveals.
+     */
+    private static Agent chooseHostToForce(Presence presence) {
+        Comparator<SwarmReport> bySuitability = Comparator.comparing(
+                        (SwarmReport swarm) -> swarm.membership().stateVersion())
+                .thenComparing(swarm -> !swarm.forcePlan().hasReason(Reason.BETTER_CANDIDATE))
+                .thenComparing(SwarmReport::isResponsible);
+        return presence.survivingManagers()
+                .max(Comparator.comparing((Agent agent) -> agent.swarm().orElseThrow(), bySuitability)
+                        .thenComparing(Agent::name, Comparator.reverseOrder()))
+                .orElseThrow();
+    }
+
+    private static boolean reportsObstacle(Agent healer) {
+        return healer.swarm().orElseThrow().reportsObstacle();
     }
 
     private static PlanReport planOf(Agent healer) {

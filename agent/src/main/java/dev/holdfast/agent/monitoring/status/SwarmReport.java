@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -47,6 +48,16 @@ public record SwarmReport(
 
     /** Longer than an idle agent's interval between two polls of Docker. */
     private static final Duration STALE_AFTER = Duration.ofSeconds(12);
+
+    /** Refusals about the witness and the choice of a host, neither of which an operator's recovery depends on. */
+    private static final Set<Reason> ONLY_FOR_AUTOMATIC_RECOVERY = Set.of(
+            Reason.NO_WITNESS,
+            Reason.WITNESS_IS_SELF,
+            Reason.WITNESS_ELSEWHERE,
+            Reason.WITNESS_SILENT,
+            Reason.BETTER_CANDIDATE,
+            Reason.OTHER_HOST_HEALS,
+            Reason.OTHER_MASTER);
 
     /**
      * The result of the latest poll of the local Docker daemon. All components are empty before the first poll.
@@ -127,7 +138,20 @@ public record SwarmReport(
 
     /** Returns what the operator can do on that host about its decision not to force, if anything. */
     Optional<String> remedy() {
-        boolean onlyObserves = is(SwarmState.NO_LEADER) && !policy.repairsAutomatically();
-        return (onlyObserves ? Optional.of(Reason.POLICY_OBSERVE) : forcePlan.reason()).flatMap(Advice::remedy);
+        boolean policyDecides = is(SwarmState.NO_LEADER) && !(policy == HealMode.MANUAL && reportsObstacle());
+        return policy.reasonNotToForce()
+                .filter(_ -> policyDecides)
+                .or(forcePlan::reason)
+                .flatMap(Advice::remedy);
+    }
+
+    /** Returns whether the healer refuses to force for a reason that the operator needs to know. */
+    boolean reportsObstacle() {
+        boolean irrelevant = policy == HealMode.MANUAL
+                && forcePlan
+                        .reason()
+                        .filter(ONLY_FOR_AUTOMATIC_RECOVERY::contains)
+                        .isPresent();
+        return forcePlan.plan().type() == PlanKind.Type.REFUSE && !irrelevant;
     }
 }

@@ -70,6 +70,10 @@ public record HealingForecast(
     }
 
     private static String describe(String host, PeerReply.Forecast forecast) {
+        if (forecast.reason() == Reason.POLICY_MANUAL) {
+            return "Holdfast does not recover the quorum automatically, because the policy on " + host
+                    + " is manual. It raises a critical alert and waits for you to run sudo holdfast heal now on a surviving manager.";
+        }
         String explanation = forecast.explanation() + " [" + forecast.reason().label() + "].";
         String delay = forecast.delay()
                 .map(cause -> " Reason for the delay: " + cause.text() + ".")

@@ -60,7 +60,7 @@ class EnvironmentSettingsTest {
         assertThatThrownBy(() -> read(name, "x"))
                 .hasMessage(
                         "there is no variable " + shown + "; accepted, also with _FILE: HOLDFAST_VIP, HOLDFAST_TOKEN,"
-                                + " HOLDFAST_INTERFACE, HOLDFAST_ALERTS, HOLDFAST_PRIORITY, HOLDFAST_VIRTUAL_ROUTER_ID");
+                                + " HOLDFAST_INTERFACE, HOLDFAST_ALERTS, HOLDFAST_POLICY, HOLDFAST_PRIORITY, HOLDFAST_VIRTUAL_ROUTER_ID");
     }
 
     @Test

@@ -18,6 +18,7 @@ import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.host.StateFolder;
@@ -25,7 +26,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -119,8 +119,8 @@ class PeerMessengerTest {
         }
 
         @Override
-        public Optional<URI> initialAlertUrl() {
-            return Optional.empty();
+        public Map<SettingKey, String> initialSettings() {
+            return Map.of();
         }
 
         @Override

@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.alerts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.history.SimulatedHistory;
 import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.problems.ProblemTracker;
@@ -12,9 +13,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the wording of alert messages on host "c". In the JSON fixtures, an agent without a status is unreachable. */
@@ -37,8 +40,20 @@ class MessageComposerTest {
     static Stream<Arguments> plans() {
         String lost = "c gets no answer from a and b.\nThe Swarm has no leader. Nothing moves.";
         String switchOn = "\nTo do: Switch on a and b, or check the cable and that Holdfast runs there.";
+        String manual = lost + policyIsManual("c") + switchOn + healNowOn("c");
         return Stream.of(
                 Arguments.of("guarded", "wait", "hold", lost + switchOn),
+                Arguments.of("manual", "wait", "hold", manual),
+                Arguments.of("manual", "wait", "services-run", manual),
+                Arguments.of("manual", "would-force", "quorum-lost", manual),
+                Arguments.of("manual", "refuse", "no-witness", manual),
+                Arguments.of(
+                        "manual",
+                        "refuse",
+                        "data-at-risk",
+                        lost + policyIsManual("c") + "\nc does not repair the Swarm. The reason: why." + switchOn
+                                + healNowOn("c")
+                                + "\nTo do: If the others stay away and you accept that risk, run sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "guarded",
                         "wait",
@@ -74,6 +89,40 @@ class MessageComposerTest {
 
         assertThat(message.title()).isEqualTo("2 of 3 hosts are down");
         assertThat(message.text()).isEqualTo(text);
+    }
+
+    /** Of five managers, d and e survive. The MASTER, c, is a worker, and e has the newest Raft state. */
+    @ParameterizedTest
+    @CsvSource({"manual, manual, d", "guarded, manual, d", "manual, guarded, c", "guarded, guarded,"})
+    void namesManagerWithNewestStateIfRecoveryWaitsForOperator(
+            String workerPolicy, String managerPolicy, @Nullable String manualHost) {
+        AlertMessage message = compose("""
+                {"agents": [
+                  {"address": "this host", "status": {"node": "c",
+                    "swarm": {"enabled": true, "master": true, "state": "WORKER", "policy": "%1$s"}}},
+                  {"address": "d", "node": "d", "status": {"node": "d",
+                    "problems": [{"code": "swarm-no-leader", "subject": "swarm", "title": "The Swarm has no leader", "detail": "Nothing moves."}],
+                    "swarm": {"enabled": true, "state": "NO_LEADER", "policy": "%2$s", "stateVersion": {"epoch": 1}}}},
+                  {"address": "e", "node": "e", "status": {"node": "e",
+                    "swarm": {"enabled": true, "state": "NO_LEADER", "policy": "%2$s", "stateVersion": {"epoch": 2}}}},
+                  {"address": "a", "node": "a"}, {"address": "b", "node": "b"}]}""".formatted(workerPolicy, managerPolicy));
+
+        assertThat(message.level()).isEqualTo(Event.Level.ERROR);
+        assertThat(message.text())
+                .isEqualTo("c gets no answer from a and b.\nThe Swarm has no leader. Nothing moves."
+                        + (manualHost == null ? "" : policyIsManual(manualHost))
+                        + "\nTo do: Switch on a and b, or check the cable and that Holdfast runs there."
+                        + (manualHost == null ? "" : healNowOn("e")));
+    }
+
+    private static String policyIsManual(String host) {
+        return " Running containers keep running, but tasks of the lost hosts are not replaced."
+                + " Holdfast will not force a new cluster by itself, because the policy on " + host + " is manual.";
+    }
+
+    private static String healNowOn(String host) {
+        return "\nTo do: If the missing managers are really down, and not just cut off by a network partition,"
+                + " run sudo holdfast heal now   # on " + host;
     }
 
     @Test

@@ -122,6 +122,9 @@ public final class Advice {
                         "If clients get errors and the lost hosts are really off, end the wait with " + healNow;
                     case POLICY_OBSERVE ->
                         "Turn healing on with sudo holdfast set policy guarded, or heal once with " + healNow;
+                    case POLICY_MANUAL ->
+                        "If the missing managers are really down, and not just cut off by a network partition, run "
+                                + healNow;
                     case DATA_AT_RISK, DATA_UNKNOWN ->
                         "If the others stay away and you accept that risk, run " + healNow;
                     case QUORUM_STILL_POSSIBLE, QUORUM_WITHOUT_US ->

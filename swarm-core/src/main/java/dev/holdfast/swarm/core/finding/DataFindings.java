@@ -168,7 +168,10 @@ public final class DataFindings {
         String unpinnable =
                 names(risks.stream().filter(risk -> risk.pin().isEmpty()).map(DataRisk::spec));
         if (!unpinnable.isEmpty()) {
-            detail += " A heal could not protect " + unpinnable + ", so Holdfast may not heal a lost quorum by itself.";
+            detail += " A heal could not protect " + unpinnable
+                    + (world.policy().forcesAutomatically()
+                            ? ", so Holdfast may not heal a lost quorum by itself."
+                            : ".");
         }
         List<String> names = services.stream().map(SwarmService::name).toList();
         boolean allAreLeftOut = world.workload().stream()

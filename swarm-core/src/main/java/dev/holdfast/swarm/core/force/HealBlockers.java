@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timed;
@@ -36,7 +37,13 @@ public final class HealBlockers {
         List<Plan> blockers = new ArrayList<>();
         checkStateDirectory(world).ifPresent(blockers::add);
         for (ForceCondition condition : LOCAL_CONDITIONS) {
-            condition.findObjection(world).filter(Plan.Refuse.class::isInstance).ifPresent(blockers::add);
+            // Under the policy manual, only "holdfast heal now" forces, so what it overrides is no obstacle.
+            if (world.policy() != HealMode.MANUAL || !(condition instanceof OverridableCondition)) {
+                condition
+                        .findObjection(world)
+                        .filter(Plan.Refuse.class::isInstance)
+                        .ifPresent(blockers::add);
+            }
         }
         return blockers;
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.whatif;
 
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.force.HealerSelection;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.peer.AgentReport;
@@ -35,6 +36,18 @@ public final class Forecaster {
 
     /** Returns what this host would do after the loss that the request describes. Has no side effects. */
     public static Forecast forecast(World realWorld, PeerRequest.WhatIf request, Gate gate) {
+        if (realWorld.policy() == HealMode.MANUAL) {
+            // Neither the delays nor a delegate matter, because the recovery starts with the operator.
+            Plan refusal = new Plan.Refuse(Reason.POLICY_MANUAL);
+            return new Forecast(
+                    Forecast.Verdict.REFUSE,
+                    refusal.reason(),
+                    refusal.explanation(),
+                    /* afterSeconds= */ 0,
+                    /* delay= */ Optional.empty(),
+                    /* delegate= */ Optional.empty(),
+                    Recovery.findRestartObstacle(realWorld));
+        }
         DryRun dryRun =
                 realWorld.simulateLoss(request.loss()).update(new Observation.MastershipChanged(request.master()));
         // The latest reason to wait, apart from the hold time, which precedes every force.

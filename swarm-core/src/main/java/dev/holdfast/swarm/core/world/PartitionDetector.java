@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -32,7 +31,7 @@ import java.util.stream.Collectors;
  * <ol>
  *   <li><b>Idle:</b> only the witnesses are probed, at a slow rate.
  *   <li><b>Witnesses failing:</b> no witness responds, so the other managers are probed too. After {@code
- *       witnessDeadline}, each manager whose probe fails becomes a rival.
+ *       witnessDeadline}, each manager whose probe fails becomes a rival, unless its policy rules out a force.
  *   <li><b>Witness back, rivals left:</b> a rival whose port stays silent is presumed powered off, and is dropped.
  * </ol>
  *
@@ -209,7 +208,7 @@ public record PartitionDetector(
             } else if (rivals.containsKey(manager)) {
                 // While this host is cut off, a rival's silence proves nothing, so its timeout keeps moving ahead.
                 next.merge(manager, presumedOffAt, Timestamp::later);
-            } else if (deadlinePassed && probeFailed) {
+            } else if (deadlinePassed && probeFailed && mayForce(manager, world)) {
                 next.put(manager, presumedOffAt);
             }
         }
@@ -250,7 +249,19 @@ public record PartitionDetector(
 
     /** The detector stays enabled while there is a rival, because changing the policy does not undo its force. */
     private boolean isEnabled(World world) {
-        return world.config().heal().mode() == HealMode.GUARDED || hasRival();
+        return hasRival()
+                || world.policy().forcesAutomatically()
+                || otherManagers(world).stream().anyMatch(manager -> mayForce(manager, world));
+    }
+
+    /** Goes by the last report of the manager's agent. Without one, the manager is assumed to share this host's policy. */
+    private static boolean mayForce(Endpoint manager, World world) {
+        return world.peers()
+                .agentAt(manager)
+                .flatMap(world.peers()::findByName)
+                .map(peer -> peer.report().healing().policy())
+                .orElse(world.policy())
+                .forcesAutomatically();
     }
 
     /**

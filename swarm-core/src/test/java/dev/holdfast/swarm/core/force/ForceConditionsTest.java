@@ -16,6 +16,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.LocalFacts;
@@ -73,6 +74,19 @@ class ForceConditionsTest {
 
         cluster.host1.setHealMode(HealMode.GUARDED);
         cluster.host1.assertForcesWithin(ROUND);
+    }
+
+    @ClusterTest(managers = 2)
+    void doesNotWarnOfMissingWitnessUnderManualPolicy(FakeCluster cluster) {
+        cluster.host1.setGatewayOutcome(Witness.Outcome.ABSENT);
+        cluster.loseHosts(2);
+        cluster.run(LONGER_THAN_HOLD);
+        assertThat(HealBlockers.findForRunningManager(cluster.host1.world()))
+                .extracting(Plan::reason)
+                .containsExactly(Reason.NO_WITNESS);
+
+        cluster.host1.setHealMode(HealMode.MANUAL);
+        assertThat(HealBlockers.findForRunningManager(cluster.host1.world())).isEmpty();
     }
 
     @ClusterTest(managers = 2)

@@ -96,6 +96,15 @@ class ForecasterTest {
     }
 
     @ClusterTest(managers = 2)
+    void predictsWaitForOperatorUnderManualPolicy(FakeCluster cluster) {
+        cluster.host1.setHealMode(HealMode.MANUAL);
+        PeerReply.Forecast forecast = forecastLossOfHost2(cluster);
+
+        assertThat(forecast.verdict()).isEqualTo(PeerReply.Forecast.Verdict.REFUSE);
+        assertThat(forecast.reason()).isEqualTo(Reason.POLICY_MANUAL);
+    }
+
+    @ClusterTest(managers = 2)
     void predictsNoRealForceInObserveMode(FakeCluster cluster) {
         cluster.host1.setHealMode(HealMode.OBSERVE);
         assertThat(forecastLossOfHost2(cluster).verdict()).isEqualTo(PeerReply.Forecast.Verdict.WOULD_FORCE);

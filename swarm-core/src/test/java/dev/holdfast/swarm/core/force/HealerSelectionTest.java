@@ -238,15 +238,19 @@ class HealerSelectionTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # mode of the worker (host 3), expected forces
-            GUARDED,                       1
-            OBSERVE,                       0
+            # policy of the worker, of the manager, expected forces
+            GUARDED,                GUARDED,        1
+            MANUAL,                 GUARDED,        0
+            OBSERVE,                GUARDED,        0
+            GUARDED,                MANUAL,         0
             """)
-    void delegatesFromWorkerUnlessInObserveMode(HealMode mode, int expectedForces) {
+    void delegatesFromWorkerOnlyIfBothPoliciesAllowForcing(
+            HealMode workerPolicy, HealMode managerPolicy, int expectedForces) {
         FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 1);
         cluster.host1.setMaster(false);
         cluster.host(3).setMaster(true);
-        cluster.host(3).setHealMode(mode);
+        cluster.host(3).setHealMode(workerPolicy);
+        cluster.host1.setHealMode(managerPolicy);
         cluster.letAgentsObserve();
         cluster.loseHosts(2);
         cluster.runSeconds(100);

@@ -20,15 +20,18 @@ import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.PartitionFindings;
+import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.world.PartitionDetector;
 import dev.holdfast.swarm.core.world.Query;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -224,6 +227,28 @@ class PartitionTest {
         splitNetwork();
         runSeconds(TEN_MINUTES);
         assertThat(hasRival()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MANUAL, GUARDED, true", "MANUAL, MANUAL, false", "GUARDED, MANUAL, false", "GUARDED, OBSERVE, false"})
+    void detectsRivalByPolicyOfUnreachableManager(HealMode ownPolicy, HealMode policyOfM2, boolean expected) {
+        mode = ownPolicy;
+        AgentReport usual = WorldBuilder.report(2, SwarmState.HAS_LEADER);
+        AgentReport.Healing healing = new AgentReport.Healing(
+                policyOfM2,
+                /* intent= */ Optional.empty(),
+                /* blocker= */ Optional.empty(),
+                /* foreignForce= */ Optional.empty(),
+                usual.healing().forces(),
+                /* awaitingGossip= */ Set.of(),
+                /* needsRestart= */ false);
+        builder.receiveReports(new AgentReport(
+                usual.agent(), usual.master(), usual.swarm(), usual.containers(), healing, usual.serving()));
+        splitNetwork();
+        builder.stopReports(usual.agent());
+        runSeconds(ONE_MINUTE);
+
+        assertThat(hasRival()).isEqualTo(expected);
     }
 
     /** Only in the mode {@code GUARDED} do agents force by themselves. */

@@ -1,0 +1,58 @@
+package dev.holdfast.agent.cli.init;
+
+import dev.holdfast.swarm.core.config.HealMode;
+import java.net.InetAddress;
+import java.util.Optional;
+
+/**
+ * The policy that {@code holdfast init} or a container's environment has chosen for a new configuration.
+ *
+ * <p>It is written as {@code initial-policy} rather than {@code policy}, because the latter would make this host ignore
+ * a later {@code holdfast set policy}.
+ */
+public record PolicyChoice(HealMode policy) {
+    private static final String KEY = "swarm.heal.initial-policy";
+
+    private static final String NO_WITNESS = """
+            Witness: none (this host has no default gateway)
+            Without a witness, Holdfast cannot tell whether a network partition has isolated this host, so it will not force a new cluster.
+            To name one, run: sudo holdfast set witnesses ADDRESS
+            """;
+
+    /** Adds the policy to the draft. The default is left out, so that it never competes with another host's choice. */
+    public void writeTo(ConfigDraft draft) {
+        if (policy == HealMode.GUARDED) {
+            draft.remove(KEY);
+        } else {
+            draft.set(KEY, policy.label());
+        }
+    }
+
+    /**
+     * Returns the lines that tell the user the policy, the witness, and what they mean in a network partition.
+     *
+     * @param gateway this host's default gateway, which is the witness of a new configuration
+     */
+    public String describe(Optional<InetAddress> gateway) {
+        if (policy.forcesAutomatically()) {
+            String witness = gateway.map(PolicyChoice::describeWitness).orElse(NO_WITNESS);
+            return "Policy: guarded (recovers a lost Swarm quorum automatically)\n" + witness;
+        }
+        String effect = policy.repairsAutomatically()
+                ? "protects your data, but on quorum loss sends a critical alert and waits for you"
+                : "only reports problems, and neither recovers the Swarm nor protects your data";
+        return """
+                Policy: %s (%s)
+                Witness: not needed under this policy
+                Holdfast forces a new cluster only when you run sudo holdfast heal now, so a network partition alone cannot cause split-brain.
+                """.formatted(policy.label(), effect);
+    }
+
+    private static String describeWitness(InetAddress gateway) {
+        return """
+                Witness: %s (the default gateway)
+                In a network partition, a manager that reaches the witness but no other manager forces a new cluster, which can cause split-brain.
+                To rule that out, run: sudo holdfast set policy manual
+                """.formatted(gateway.getHostAddress());
+    }
+}

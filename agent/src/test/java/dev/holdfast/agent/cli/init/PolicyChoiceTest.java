@@ -1,0 +1,64 @@
+package dev.holdfast.agent.cli.init;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.config.HealMode;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class PolicyChoiceTest {
+    private static final Optional<InetAddress> GATEWAY = Optional.of(InetAddress.ofLiteral("192.168.1.1"));
+
+    @Test
+    void warnsOfSplitBrainUnderGuardedPolicy() {
+        assertThat(new PolicyChoice(HealMode.GUARDED).describe(GATEWAY)).isEqualTo("""
+                Policy: guarded (recovers a lost Swarm quorum automatically)
+                Witness: 192.168.1.1 (the default gateway)
+                In a network partition, a manager that reaches the witness but no other manager forces a new cluster, which can cause split-brain.
+                To rule that out, run: sudo holdfast set policy manual
+                """);
+    }
+
+    @Test
+    void asksForWitnessIfHostHasNoGateway() {
+        assertThat(new PolicyChoice(HealMode.GUARDED).describe(Optional.empty()))
+                .isEqualTo("""
+                Policy: guarded (recovers a lost Swarm quorum automatically)
+                Witness: none (this host has no default gateway)
+                Without a witness, Holdfast cannot tell whether a network partition has isolated this host, so it will not force a new cluster.
+                To name one, run: sudo holdfast set witnesses ADDRESS
+                """);
+    }
+
+    @Test
+    void describesPoliciesThatNeverForceByThemselves() {
+        String rest = """
+                Witness: not needed under this policy
+                Holdfast forces a new cluster only when you run sudo holdfast heal now, so a network partition alone cannot cause split-brain.
+                """;
+
+        assertThat(new PolicyChoice(HealMode.MANUAL).describe(GATEWAY))
+                .isEqualTo(
+                        "Policy: manual (protects your data, but on quorum loss sends a critical alert and waits for you)\n"
+                                + rest);
+        assertThat(new PolicyChoice(HealMode.OBSERVE).describe(GATEWAY))
+                .isEqualTo(
+                        "Policy: observe (only reports problems, and neither recovers the Swarm nor protects your data)\n"
+                                + rest);
+    }
+
+    @Test
+    void replacesEarlierChoiceAndOmitsDefault() throws IOException {
+        try (ConfigDraft draft = new ConfigDraft(Path.of("holdfast.conf"), "holdfast {}")) {
+            new PolicyChoice(HealMode.OBSERVE).writeTo(draft);
+            new PolicyChoice(HealMode.MANUAL).writeTo(draft);
+            assertThat(draft.text()).isEqualTo("holdfast {}\nholdfast.swarm.heal.initial-policy = \"manual\"\n");
+
+            new PolicyChoice(HealMode.GUARDED).writeTo(draft);
+            assertThat(draft.text()).isEqualTo("holdfast {}\n");
+        }
+    }
+}

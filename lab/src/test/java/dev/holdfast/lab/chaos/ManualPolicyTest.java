@@ -1,0 +1,95 @@
+package dev.holdfast.lab.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.lab.AgentProcess;
+import dev.holdfast.lab.AlertReceiver;
+import dev.holdfast.lab.Await;
+import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.EndToEnd;
+import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.shop.FailoverTool;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Takes a cluster that was created with {@code holdfast init --policy manual} through a quorum loss. */
+@EndToEnd
+@Tag("soak")
+class ManualPolicyTest {
+    private static final Duration LIMIT = Duration.ofMinutes(3);
+
+    @Test
+    void alertsAndWaitsForOperatorAndThenRecoversCompletely(Lab lab) {
+        ChaosCluster cluster = new ChaosCluster(lab, FailoverTool.HOLDFAST, "--policy", "manual");
+        Judge judge = new Judge(cluster);
+        Dockerd survivor = cluster.engine("h3");
+        AgentProcess agent = cluster.machines.agent(survivor);
+        for (Dockerd engine : cluster.swarm.engines()) {
+            assertThat(cluster.machines.agent(engine).command("get", "policy")).isEqualTo("manual\n");
+        }
+        assertThat(agent.command("whatif", "--lose", "h1,h2").lines().map(String::strip))
+                .contains(
+                        "Holdfast does not recover the quorum automatically, because the policy on h3 is manual."
+                                + " It raises a critical alert and waits for you to run sudo holdfast heal now on a surviving manager.");
+        // Losing the catalog makes a forced recovery worthwhile, so the policy guarded would not wait for the hosts.
+        new Nemesis(cluster, judge).run(Step.parse("catalog h2"));
+
+        List<Dockerd> lost = List.of(cluster.engine("h1"), cluster.engine("h2"));
+        cluster.machines.powerOff(lost);
+
+        AlertReceiver.Message alert = awaitMessage(cluster, "heal now");
+        assertThat(alert.urgent()).isTrue();
+        assertThat(alert.text().lines())
+                .contains(
+                        "The Swarm has no leader. Nothing can be started or moved."
+                                + " Running containers keep running, but tasks of the lost hosts are not replaced."
+                                + " Holdfast will not force a new cluster by itself, because the policy on h3 is manual.",
+                        "To do: If the missing managers are really down, and not just cut off by a network partition,"
+                                + " run sudo holdfast heal now   # on h3");
+        Await.until(
+                "only the policy to prevent a forced recovery",
+                LIMIT,
+                () -> agent.metric("holdfast_swarm_heal_plan", "plan", "would-force") == 1);
+        Await.holdsFor("no forced recovery", Duration.ofSeconds(15), () -> survivor.forceCalls() == 0);
+        cluster.note(agent.command("status") + agent.command("status", "localhost"));
+
+        cluster.note(agent.command(LIMIT, "heal", "now", "--yes"));
+        Await.until(
+                "the recovery to restart Docker",
+                LIMIT,
+                () -> agent.metric("holdfast_swarm_cures_total", "action", "restart-docker") == 1);
+        cluster.machines.powerOn(lost);
+
+        judge.awaitHealthy();
+        awaitMessage(cluster, "All is well again");
+        assertThat(judge.findHarm(Instant.EPOCH)).isEmpty();
+        assertThat(cluster.swarm.engines().stream()
+                        .mapToLong(Dockerd::forceCalls)
+                        .sum())
+                .isOne();
+
+        // Unlike a policy in each host's file, the one from init can still be changed for the whole cluster.
+        agent.command("set", "policy", "guarded");
+        for (Dockerd engine : cluster.swarm.engines()) {
+            Await.untilEqual(
+                    "the policy on " + engine.host(),
+                    LIMIT,
+                    () -> cluster.machines.agent(engine).command("get", "policy"),
+                    "guarded\n");
+        }
+    }
+
+    private static AlertReceiver.Message awaitMessage(ChaosCluster cluster, String phrase) {
+        return Await.value(
+                "a notification with \"" + phrase + "\"",
+                LIMIT,
+                () -> cluster.messages.stream()
+                        .map(ChaosCluster.Delivery::message)
+                        .filter(message -> (message.title() + message.text()).contains(phrase))
+                        .findFirst()
+                        .orElse(null));
+    }
+}
