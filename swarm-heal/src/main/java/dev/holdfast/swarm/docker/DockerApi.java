@@ -42,6 +42,9 @@ record DockerApi(DockerConnection client, Duration timeout) {
     /** The default timeout. It exceeds Docker's internal 20 seconds, so that Docker's own error arrives first. */
     static final Duration READ_TIMEOUT = Duration.ofSeconds(28);
 
+    /** How often an update is tried in a row while other writers keep changing the object. */
+    private static final int MAX_UPDATE_ATTEMPTS = 5;
+
     /**
      * The maximum length of a list. Task lists are the longest, because Docker keeps five ended tasks for each
      * running one.
@@ -133,8 +136,8 @@ record DockerApi(DockerConnection client, Duration timeout) {
     }
 
     /**
-     * Reads the spec of a Swarm object, modifies it and writes it back with optimistic locking, so a concurrent
-     * change makes the update fail. An unmodified spec is not written.
+     * Reads the spec of a Swarm object, modifies it and writes it back with optimistic locking. After a concurrent
+     * change, the update is repeated at once on the new spec. An unmodified spec is not written.
      */
     ApiReply<String> update(String path, Consumer<ObjectNode> change) {
         return updateWithOptions(path, "", /* always= */ false, change);
@@ -150,8 +153,26 @@ record DockerApi(DockerConnection client, Duration timeout) {
         return updateWithOptions("/services/" + serviceId, "&registryAuthFrom=spec", /* always= */ false, change);
     }
 
+    /**
+     * Swarm changes an object's version whenever it writes the object, for example with each change of a node's status.
+     * Conflicts are therefore most likely just when a pause or a pin is urgent, and a backoff would outlast the danger.
+     */
     private ApiReply<String> updateWithOptions(
             String path, String options, boolean always, Consumer<ObjectNode> change) {
+        ApiReply<String> reply = updateOnce(path, options, always, change);
+        for (int attempt = 1; attempt < MAX_UPDATE_ATTEMPTS && isVersionConflict(reply); attempt++) {
+            reply = updateOnce(path, options, always, change);
+        }
+        return reply;
+    }
+
+    /** Docker has no status code for a version conflict, so only the message identifies it. */
+    private static boolean isVersionConflict(ApiReply<String> reply) {
+        return reply instanceof ApiReply.Refused<String> refused
+                && refused.message().contains("update out of sequence");
+    }
+
+    private ApiReply<String> updateOnce(String path, String options, boolean always, Consumer<ObjectNode> change) {
         return get(path, RawObject.class).flatMap(item -> {
             ObjectNode spec = item.spec();
             if (spec == null || item.version() == null) {

@@ -15,6 +15,7 @@ import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -92,10 +93,29 @@ class DockerSwarmAdministrationTest {
     }
 
     @Test
-    void reportsConcurrentNodeUpdateAsRefusal() {
+    void reportsVersionConflictThatPersistsAsRefusal() {
         docker.respond("/nodes/w1", 200, "{\"Version\":{\"Index\":17},\"Spec\":{\"Role\":\"manager\"}}");
         docker.respond("/nodes/w1/update", 500, "{\"message\":\"update out of sequence\"}");
         assertThat(administration.demote("w1")).isEqualTo(new ApiReply.Refused<>(500, "update out of sequence"));
+    }
+
+    @Test
+    void retriesPauseAtOnceAfterVersionConflict() {
+        String node = "{\"Version\":{\"Index\":%d},\"Spec\":{\"Availability\":\"active\"}}";
+        docker.respond("/nodes/w1", 200, node.formatted(17));
+        docker.handle("/nodes/w1/update", exchange -> {
+            docker.respond("/nodes/w1", 200, node.formatted(18));
+            docker.respond("/nodes/w1/update", 200, "");
+            try (exchange) {
+                byte[] body = "{\"message\":\"rpc error: code = Unknown desc = update out of sequence\"}"
+                        .getBytes(StandardCharsets.UTF_8);
+                exchange.sendResponseHeaders(500, body.length);
+                exchange.getResponseBody().write(body);
+            }
+        });
+
+        assertThat(administration.pause("w1")).isEqualTo(new ApiReply.Ok<>("done"));
+        assertThat(docker.requests().getLast()).startsWith("POST /nodes/w1/update?version=18 ");
     }
 
     @Test
