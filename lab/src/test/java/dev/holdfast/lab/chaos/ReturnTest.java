@@ -9,6 +9,7 @@ import dev.holdfast.lab.EndToEnd;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.shop.FailoverTool;
 import java.time.Instant;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,7 +42,8 @@ class ReturnTest {
         worker.host().link().cut();
         awaitMessage(cluster, false, "When h4 returns, two tasks may share a volume");
         worker.host().link().restore();
-        awaitMessage(cluster, true, "Two tasks of shop_collector have shared a volume");
+        // The tense depends on whether the old container is still running when the alert is sent.
+        awaitMessage(cluster, true, "of shop_collector (are running on the same|have shared a) volume");
         assertThat(judge.findHarm(Instant.EPOCH)).isNotEmpty();
     }
 
@@ -64,13 +66,14 @@ class ReturnTest {
     }
 
     /** Depending on what else is due, the sentence is the title or a line of the text. */
-    private static void awaitMessage(ChaosCluster cluster, boolean mustBeUrgent, String sentence) {
+    private static void awaitMessage(ChaosCluster cluster, boolean mustBeUrgent, String regex) {
+        Pattern pattern = Pattern.compile(regex);
         Await.until(
-                "the message " + sentence,
+                "the message " + regex,
                 Await.LIMIT,
                 () -> cluster.messages.stream()
                         .map(ChaosCluster.Delivery::message)
                         .anyMatch(message -> (message.urgent() || !mustBeUrgent)
-                                && (message.title() + message.text()).contains(sentence)));
+                                && pattern.asPredicate().test(message.title() + message.text())));
     }
 }

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -106,7 +107,10 @@ public interface ServiceGateway {
      * Finds the task containers that were created since the given time, and started while their predecessors still had
      * the same local data. Returns the time of the latest such start, by service id.
      */
-    ApiReply<Map<String, Instant>> findSharedVolumes(Instant since);
+    ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant since);
+
+    /** Lists the ids of the node's tasks that Swarm would not replace in an update of their service. Needs a leader. */
+    ApiReply<Set<String>> listUpToDateTasks(String nodeId);
 
     /** Adds or removes {@link SwarmService#REQUEUE_CONSTRAINT}. */
     @Mutating

@@ -24,6 +24,7 @@ import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -82,12 +83,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> pin(String serviceId, String host) {
-        ApiReply<String> reply = api.updateService(serviceId, spec -> DockerPins.addPin(spec, host));
-        if (reply instanceof ApiReply.Refused<String>) {
-            // The agent and its watchdog process may race for the same pin. The retry then finds the pin in place.
-            return api.updateService(serviceId, spec -> DockerPins.addPin(spec, host));
-        }
-        return reply;
+        return api.updateService(serviceId, spec -> DockerPins.addPin(spec, host));
     }
 
     @Override
@@ -104,6 +100,20 @@ public final class DockerServiceGateway implements ServiceGateway {
             return readTasks();
         }
         return tasks;
+    }
+
+    /** The filter is the one with which Docker's CLI shows the progress of an update. It applies SwarmKit's {@code IsTaskDirty}. */
+    @Override
+    public ApiReply<Set<String>> listUpToDateTasks(String nodeId) {
+        String path = "/tasks"
+                + filter(Map.of(
+                        "node",
+                        List.of(nodeId),
+                        "desired-state",
+                        List.of("ready", "running"),
+                        "_up-to-date",
+                        List.of("true")));
+        return api.list(path, TaskModel.class, task -> text(task.getId())).map(Set::copyOf);
     }
 
     @Override
@@ -185,7 +195,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<Map<String, Instant>> findSharedVolumes(Instant since) {
+    public ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant since) {
         return SharedVolumes.find(api, since);
     }
 

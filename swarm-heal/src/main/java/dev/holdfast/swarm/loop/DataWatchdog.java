@@ -9,12 +9,15 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.reason.HoldReason;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.recovery.PauseNodeRule;
+import dev.holdfast.swarm.core.recovery.Writers;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.Threads;
+import dev.holdfast.swarm.sense.Sensors;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * Protects local data after a force, in case the agent fails to. No other manager is left to stand in for it.
  *
  * <p>Docker accepts no change before the force. Five seconds after it, Swarm reschedules tasks, so services must be
- * pinned to the hosts with their data. After 30 s it gives up the absent nodes, so those must be paused, as {@link
- * PauseNodeRule} explains. An agent that crashes or hangs would miss both, so the watchdog runs in a separate process.
+ * pinned to the hosts with their data. After 30 s it gives up the absent nodes, so those must be paused, for the reason
+ * {@link HoldReason#NODE_MAY_BE_DOWN}. An agent that crashes or hangs would miss both, so the watchdog runs in a separate process.
  * It pins only the services named in the force's journal entry.
  */
 public record DataWatchdog(
@@ -78,19 +81,12 @@ public record DataWatchdog(
 
     /** Pauses the absent nodes with data, but not before the given time. Returns whether none is left to look after. */
     private boolean applyMissingPauses(SwarmSnapshot snapshot, Timestamp pauseAt) {
-        if (!(services.listServices() instanceof ApiReply.Ok<List<SwarmService>>(var allServices))
-                || !(services.listTasks() instanceof ApiReply.Ok<List<SwarmTask>>(var tasks))) {
+        if (!(Sensors.workload(services) instanceof ApiReply.Ok<Workload>(Workload workload))) {
             return false;
         }
-        List<SwarmTask> writers = allServices.stream()
-                .filter(SwarmService::localData)
-                .map(SwarmTask.byService(tasks))
-                .flatMap(List::stream)
-                .filter(SwarmTask::mayRun)
-                .toList();
         List<SwarmNode> unguarded = snapshot.nodes().stream()
                 .filter(node -> node.manager().isEmpty() && node.isActive() && !node.isCordoned())
-                .filter(node -> writers.stream().anyMatch(task -> task.isOn(node.id())))
+                .filter(Writers.of(workload)::existOn)
                 .toList();
         if (clock.timestamp().isBefore(pauseAt)) {
             return unguarded.isEmpty();
@@ -101,8 +97,8 @@ public record DataWatchdog(
                 .toList();
         List<SwarmNode> paused =
                 threads.filter(absent, node -> administration.pause(node.id()) instanceof ApiReply.Ok<String>);
-        paused.forEach(
-                node -> LOG.warn("Swarm: the watchdog has paused {} [{}]", node.name(), Reason.NODE_ABSENT.label()));
+        paused.forEach(node ->
+                LOG.warn("Swarm: the watchdog has paused {} [{}]", node.name(), HoldReason.NODE_MAY_BE_DOWN.label()));
         return paused.size() == absent.size();
     }
 

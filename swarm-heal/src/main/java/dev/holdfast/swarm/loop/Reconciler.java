@@ -9,7 +9,6 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.recovery.DrainRequests;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.whatif.Forecaster;
@@ -255,10 +254,6 @@ public final class Reconciler {
                 yield new PeerReply.Done("");
             }
 
-            case PeerRequest.Drain _ -> {
-                submit(new Observation.PeerRequested(requester, request));
-                yield DrainRequests.reply(requester, world());
-            }
             case PeerRequest.Dismiss _ -> droppedChanges.dismiss(requester);
 
             case PeerRequest.Standing(String nodeId) -> rejoinRequests.nodeStatus(nodeId);

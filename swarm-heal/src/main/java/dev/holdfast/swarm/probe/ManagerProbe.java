@@ -9,6 +9,7 @@ import java.net.BindException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -29,6 +30,14 @@ public interface ManagerProbe {
 
     /** Returns whether the endpoint accepts a TCP connection within about two seconds. */
     boolean isPortOpen(Endpoint endpoint);
+
+    /**
+     * Returns whether a running program serves the port: it accepts a connection, and closes it when the client has
+     * nothing to send. The kernel alone would also accept a connection for a program that is frozen.
+     */
+    default boolean isServed(Endpoint endpoint) {
+        return isPortOpen(endpoint);
+    }
 
     /** Connects once. The outcome is {@code OPEN}, {@code REFUSED} or {@code SILENT}. */
     default PortOutcome probePort(Endpoint endpoint, Duration timeout) {
@@ -115,6 +124,18 @@ public interface ManagerProbe {
         @Override
         public boolean isPortOpen(Endpoint endpoint) {
             return probePort(endpoint, TIMEOUT) == PortOutcome.OPEN;
+        }
+
+        @Override
+        public boolean isServed(Endpoint endpoint) {
+            try (Socket socket = new Socket()) {
+                socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), (int) TIMEOUT.toMillis());
+                socket.setSoTimeout((int) TIMEOUT.toMillis());
+                socket.shutdownOutput();
+                return socket.getInputStream().read() == -1;
+            } catch (IOException e) {
+                return false;
+            }
         }
 
         @Override

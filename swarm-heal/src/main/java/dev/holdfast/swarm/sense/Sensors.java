@@ -10,12 +10,12 @@ import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
 import dev.holdfast.swarm.core.services.PortCheck;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -101,9 +102,7 @@ public final class Sensors {
             case Query.ListStandaloneContainers _ -> environment.services().listStandaloneContainers();
             case Query.InspectDaemon _ -> environment.services().inspectDaemon();
             case Query.ListGossipPeers _ -> environment.services().listGossipPeers();
-            case Query.RequestDrain(String healer) ->
-                RejoinGossipRule.objectionFromReply(
-                        environment.peers().ask(healer, new PeerRequest.Drain(), PEER_TIMEOUT), world.now());
+            case Query.ProbeGossipPort(String address) -> probeGossipPort(address);
             case Query.ProbeTcpPort(Endpoint endpoint) ->
                 environment.managerProbe().isPortOpen(endpoint);
             case Query.FindStalledConnections _ -> findStalledManagers(world);
@@ -128,6 +127,8 @@ public final class Sensors {
             case Query.FindReachableNodes _ ->
                 findReachableNodes(world.persistentState().taskMap());
 
+            case Query.ListUpToDateTasks(String nodeId) ->
+                environment.services().listUpToDateTasks(nodeId);
             case Query.FindSharedVolumes _ -> findSharedVolumes(world);
             // Addresses of services.
             case Query.ListClaimants _ -> environment.services().listClaimants();
@@ -142,14 +143,26 @@ public final class Sensors {
     }
 
     /** Keeps the earlier results, because Swarm may remove the containers that show an overlap. */
-    private Map<String, Instant> findSharedVolumes(World world) {
+    private Map<SharedVolume, Instant> findSharedVolumes(World world) {
         Instant since = world.now().wall().minus(Query.FindSharedVolumes.RETENTION);
-        Map<String, Instant> starts = new HashMap<>(world.sharedVolumes());
-        if (environment.services().findSharedVolumes(since) instanceof ApiReply.Ok<Map<String, Instant>>(var found)) {
-            starts.putAll(found);
+        Map<SharedVolume, Instant> overlaps = new HashMap<>();
+        world.sharedVolumes()
+                .forEach((shared, time) -> overlaps.merge(
+                        SharedVolume.ended(shared.serviceId()),
+                        shared.isOngoing() ? world.now().wall() : time,
+                        BinaryOperator.maxBy(Instant::compareTo)));
+        if (environment.services().findSharedVolumes(since)
+                instanceof ApiReply.Ok<Map<SharedVolume, Instant>>(var found)) {
+            found.forEach((shared, time) -> overlaps.merge(shared, time, BinaryOperator.maxBy(Instant::compareTo)));
         }
-        starts.values().removeIf(since::isAfter);
-        return starts;
+        overlaps.entrySet().removeIf(overlap -> !overlap.getKey().isOngoing() && since.isAfter(overlap.getValue()));
+        return overlaps;
+    }
+
+    /** The address may come from another agent's report, so anything but an IP address is rejected. */
+    private boolean probeGossipPort(String address) {
+        return AdvertiseAddress.parseLiteral(address).isPresent()
+                && environment.managerProbe().isServed(new Endpoint(address, Endpoint.GOSSIP_PORT));
     }
 
     private Set<Endpoint> findStalledManagers(World world) {

@@ -15,9 +15,11 @@ import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -97,6 +99,17 @@ class DockerSwarmAdministrationTest {
         docker.respond("/nodes/w1", 200, "{\"Version\":{\"Index\":17},\"Spec\":{\"Role\":\"manager\"}}");
         docker.respond("/nodes/w1/update", 500, "{\"message\":\"update out of sequence\"}");
         assertThat(administration.demote("w1")).isEqualTo(new ApiReply.Refused<>(500, "update out of sequence"));
+    }
+
+    @Test
+    void asksSwarmWhichTasksOfANodeAreUpToDate() {
+        docker.respond("/tasks", 200, "[{\"ID\":\"t1\"}]");
+
+        assertThat(new DockerServiceGateway(docker.client()).listUpToDateTasks("w1"))
+                .isEqualTo(new ApiReply.Ok<>(Set.of("t1")));
+        assertThat(URLDecoder.decode(docker.requests().getLast(), StandardCharsets.UTF_8))
+                .isEqualTo(
+                        "GET /tasks?filters={\"_up-to-date\":[\"true\"],\"desired-state\":[\"ready\",\"running\"],\"node\":[\"w1\"]} ");
     }
 
     @Test

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -27,6 +28,27 @@ class ManagerProbeTest {
         assertThat(probe.isPortOpen(new Endpoint("127.0.0.1", port))).isFalse();
         assertThat(probe.probePort(new Endpoint("127.0.0.1", port), Duration.ofSeconds(5)))
                 .isEqualTo(PortOutcome.REFUSED);
+    }
+
+    @Test
+    void countsPortAsServedOnlyIfAProgramHandlesTheConnection() throws Exception {
+        ManagerProbe probe = new TcpManagerProbe();
+        try (ServerSocket frozen = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
+                ServerSocket running = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+            Thread server = Thread.ofPlatform().start(() -> {
+                try (Socket connection = running.accept()) {
+                    connection.getInputStream().readAllBytes();
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+
+            assertThat(probe.isServed(new Endpoint("127.0.0.1", running.getLocalPort())))
+                    .isTrue();
+            assertThat(probe.isServed(new Endpoint("127.0.0.1", frozen.getLocalPort())))
+                    .isFalse();
+            server.join();
+        }
     }
 
     @Test

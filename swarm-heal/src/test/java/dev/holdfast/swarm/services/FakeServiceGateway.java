@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -79,7 +80,12 @@ public class FakeServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<Map<String, Instant>> findSharedVolumes(Instant since) {
+    public ApiReply<Set<String>> listUpToDateTasks(String nodeId) {
+        return new ApiReply.Ok<>(Set.of());
+    }
+
+    @Override
+    public ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant since) {
         return new ApiReply.Ok<>(Map.of());
     }
 

@@ -217,12 +217,19 @@ final class DataChecker {
                         Exemption.firstOf(
                                 Exemption.STARTED_BY_OTHER_BRANCH.when(isHiddenFromHealer(old, branch, host)),
                                 Exemption.SWARM_OVERLAPS.when(!endangeredByAgent
+                                        && !hasLongBeenOutdated(old)
                                         && secondsAbleToPause.getOrDefault(new BranchTask(branch, old.id()), 0)
                                                 < SECONDS_TO_DRAIN),
                                 findExemption(branch, hadTimeToDrain),
                                 Exemption.DATA_MOVING.when(justForced && replacedBeforeForce.contains(old.id())))));
             }
         }
+    }
+
+    /** Returns whether an update skipped the task early enough for the agent that ended the pause to notice that. */
+    private boolean hasLongBeenOutdated(RaftStore.Task task) {
+        long now = simulation.time.now();
+        return now - simulation.scheduler.outdatedSince.getOrDefault(task.id(), now) >= SECONDS_TO_PIN * 1000L;
     }
 
     /** Returns whether another branch started the task, on a node that the healer could not query or did not drain. */

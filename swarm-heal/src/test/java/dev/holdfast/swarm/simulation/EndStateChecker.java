@@ -258,9 +258,9 @@ final class EndStateChecker {
                     exemptionForMissingRestart(docker));
         }
         // A node outside the gossip misses overlay routes, which matters here only if services publish ingress ports.
-        if (docker.gossipCutOffBy != null
-                && scenario.has(Scenario.Trait.INGRESS)
-                && !scenario.services().isEmpty()) {
+        boolean usesOverlay =
+                scenario.has(Scenario.Trait.INGRESS) && !scenario.services().isEmpty();
+        if (docker.gossipCutOffBy != null && usesOverlay) {
             addViolation(
                     Violation.Kind.OVERLAY_BROKEN,
                     docker + " is cut off from the gossip",
@@ -270,10 +270,22 @@ final class EndStateChecker {
                     Exemption.SWITCHED_OFF.when(!scenario.hasPeerChannel()),
                     Exemption.AGENT_UNREACHABLE.when(!host.reachesAgentOf(docker.gossipCutOffBy.host)),
                     Exemption.REPLICAS_WITH_DATA.when(
-                            scenario.hasReplicasWithData() && host.isRefusing(Reason.CANNOT_RESTART)));
+                            scenario.hasReplicasWithData() && isAnyAgentRefusing(Reason.CANNOT_DRAIN)));
         }
-        if (docker.selfDropped) {
-            addViolation(Violation.Kind.OVERLAY_BROKEN, docker + " has dropped itself from the gossip");
+        // Without another peer, such a daemon lists none at all, which is no evidence of the fault.
+        boolean hasGossipPeer =
+                simulation.daemons.stream().anyMatch(other -> other != docker && docker.gossipsWith(other));
+        if (docker.selfDropped && hasGossipPeer && usesOverlay) {
+            addViolation(
+                    Violation.Kind.OVERLAY_BROKEN,
+                    docker + " has dropped itself from the gossip",
+                    exemptionForGivingUp(host, OperationChecker.Change.RESTART),
+                    Exemption.SWITCHED_OFF.when(!scenario.hasPeerChannel()),
+                    Exemption.AGENT_UNREACHABLE.when(
+                            !host.reachesAgentOf(docker.branch.leader.host) && docker.branch.leader != docker),
+                    Exemption.RESTART_COSTS_QUORUM.when(host.isRefusing(Reason.WOULD_LOSE_QUORUM)),
+                    Exemption.REPLICAS_WITH_DATA.when(
+                            scenario.hasReplicasWithData() && isAnyAgentRefusing(Reason.CANNOT_DRAIN)));
         }
         if (!docker.staleLinks.isEmpty()) {
             addViolation(Violation.Kind.OVERLAY_BROKEN, docker + " has a stale VXLAN link");

@@ -73,14 +73,20 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
         DRAIN,
         /** The Docker daemon drops out of the overlay gossip until it is restarted. */
         GOSSIP_LOST,
-
-        // The following faults occur only in hand-written scenarios.
-        /** An operator runs {@code holdfast heal now}. */
-        HEAL_NOW,
         /** An operator deploys the unchanged stack, after which Swarm forgets the tasks that wait for a node. */
         DEPLOY,
         /** The daemon lists every gossip peer but itself until it is restarted, as seen after a virtual machine resumed. */
         SELF_DROPPED,
+        /** A firewall on the host drops all traffic on the gossip port. */
+        GOSSIP_PORT_BLOCKED,
+        /** The node fails its services' constraints, as when a label is removed and added again, so Swarm evicts their tasks. */
+        EVICTION,
+        /** An operator changes the image of the global services. Swarm's rolling update skips paused nodes. */
+        GLOBAL_UPDATE,
+
+        // The following faults occur only in hand-written scenarios.
+        /** An operator runs {@code holdfast heal now}. */
+        HEAL_NOW,
         /** An operator restores the Raft state from a backup that was taken at the start of the simulation. */
         RESTORED,
         /** Docker has {@code live-restore} enabled, which prevents it from starting a Swarm node. */

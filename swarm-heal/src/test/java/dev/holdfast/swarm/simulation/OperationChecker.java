@@ -146,7 +146,7 @@ final class OperationChecker {
             simulation.reportViolation(Violation.Kind.NOT_JOURNALED, description + ", after " + entry);
             return;
         }
-        if (host.has(Fault.Kind.OBSERVE) && !isFollowUp(host, change)) {
+        if (host.has(Fault.Kind.OBSERVE) && !isFollowUp(host, change, subject)) {
             simulation.reportViolation(Violation.Kind.ACTED_IN_OBSERVE_MODE, description);
         }
         if (isSwitchedOff(change)) {
@@ -188,13 +188,22 @@ final class OperationChecker {
      * Returns whether the change finishes a repair or undoes an agent's own change. Such changes are allowed even
      * under the healing policy {@code observe}.
      */
-    private boolean isFollowUp(SimulatedHost host, Change change) {
+    private boolean isFollowUp(SimulatedHost host, Change change, String subject) {
         Set<String> journal = journaledActions.get(host);
         boolean forced = journal.contains(Change.FORCE.action);
         boolean restarted = journal.contains(Change.RESTART.action);
         return switch (change) {
             case FORCE, RESET, REMOVE_LINK, LEAVE, DEMOTE, REMOVE, REQUEUE -> false;
-            case DRAIN, PAUSE, SNAPSHOT, RESTART -> forced;
+            case PAUSE, SNAPSHOT, RESTART -> forced;
+            // A pause during which a global service was updated can only end through a drain.
+            case DRAIN ->
+                forced
+                        || host.docker
+                                .branch
+                                .store
+                                .findNode(subject)
+                                .filter(RaftStore.Node::isPaused)
+                                .isPresent();
             case START_SERVICE -> forced || restarted;
             case START_CONTAINER -> restarted;
             case STOP_CONTAINER -> restarted || journal.contains(Change.LEAVE.action);
@@ -216,6 +225,14 @@ final class OperationChecker {
         return switch (change) {
             // After a force, Docker evicts the old managers from Raft, and normally promotes them again by itself.
             case LEAVE -> !docker.stuckOutsideRaft && now - docker.evictedAt < MANAGER_RETURN_TIME;
+            // Unless the daemon needs it for another reason, a restart is in vain while its gossip port is blocked.
+            case RESTART ->
+                docker.host.has(Fault.Kind.GOSSIP_PORT_BLOCKED)
+                        && docker.forced == SimulatedDocker.Forced.NO
+                        && !docker.selfDropped
+                        && simulation.scenario.faults().stream()
+                                .filter(fault -> fault.kind() == Fault.Kind.GOSSIP_PORT_BLOCKED)
+                                .allMatch(fault -> now - fault.startSecond() * 1000L > ForceChecker.DETECTION_MILLIS);
             case ABORT_JOIN -> hasJustJoined(docker.host);
             case REMOVE_LINK -> {
                 long downSince = docker.staleLinks.getOrDefault(Integer.valueOf(subject), 0L);

@@ -126,7 +126,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
 
         /** Returns whether an agent has added a placement constraint. */
         boolean isPinned() {
-            int userConstraints = spec.kind() == Scenario.Service.Kind.CONSTRAINED ? 1 : 0;
+            int userConstraints = spec.isConstrained() ? 1 : 0;
             return constraints.size() > userConstraints;
         }
     }

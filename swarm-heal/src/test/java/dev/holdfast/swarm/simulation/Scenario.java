@@ -56,18 +56,17 @@ public record Scenario(
         NO_REJOIN,
         /** A container that ignores SIGTERM runs for up to a minute, as with a long {@code stop_grace_period}. */
         SLOW_STOPS,
-
         /** The agents have the policy {@code manual}. */
         MANUAL_POLICY,
-
-        // The following traits occur only in hand-written scenarios.
-        /** The Swarm has autolock enabled, so forcing breaks the node. */
-        AUTOLOCK,
         /**
          * A manager that a force has removed forwards to the new leader for a while, its own node's heartbeats too.
          * When it stops, the leader gives the node up for a second.
          */
-        REMOVED_MANAGERS_FORWARD
+        REMOVED_MANAGERS_FORWARD,
+
+        // The following traits occur only in hand-written scenarios.
+        /** The Swarm has autolock enabled, so forcing breaks the node. */
+        AUTOLOCK
     }
 
     /** A Swarm service that starts with one task on each host in the {@link Bits} set {@code hosts}. */
@@ -79,11 +78,17 @@ public record Scenario(
             /** The service has a local volume but no placement constraint. */
             VOLUME,
             /** The service has a local volume and is constrained to its host. */
-            CONSTRAINED
+            CONSTRAINED,
+            /** The service is global, has a local volume, and is constrained to its host. */
+            GLOBAL
         }
 
         boolean hasData() {
-            return kind == Kind.VOLUME || kind == Kind.CONSTRAINED;
+            return kind == Kind.VOLUME || isConstrained();
+        }
+
+        boolean isConstrained() {
+            return kind == Kind.CONSTRAINED || kind == Kind.GLOBAL;
         }
     }
 

@@ -48,7 +48,7 @@ public final class ScenarioGenerator {
     public static Scenario generate(long seed) {
         ScenarioGenerator generator = new ScenarioGenerator(seed);
         Scenario base = seed % 2 == 0 ? generator.smallClusterNeedingHeal(seed) : generator.arbitraryCluster(seed);
-        return generator.addComplications(base);
+        return generator.addTroubleForHolds(generator.addComplications(base));
     }
 
     /**
@@ -141,10 +141,45 @@ public final class ScenarioGenerator {
         return setup.withTraits(traits).withServices(services).withFaults(faults);
     }
 
+    /** Adds the faults that matter while a node is paused or drained, each with the circumstances that it needs. */
+    private Scenario addTroubleForHolds(Scenario base) {
+        List<Scenario.Trait> traits = new ArrayList<>(base.traits());
+        List<Scenario.Service> services = new ArrayList<>(base.services());
+        List<Fault> faults = new ArrayList<>(base.faults());
+        if (oneIn(5)) {
+            traits.add(Scenario.Trait.REMOVED_MANAGERS_FORWARD);
+        }
+        if (oneIn(5)) {
+            faults.add(Fault.onHost(Kind.DEPLOY, between(30, 210), ONE_TIME, randomHost()));
+        }
+        if (oneIn(10)) {
+            faults.add(Fault.onHost(Kind.SELF_DROPPED, between(5, 400), ONE_TIME, randomHost()));
+        }
+        if (oneIn(10)) {
+            faults.add(Fault.onHost(Kind.GOSSIP_PORT_BLOCKED, between(5, 210), between(30, 400), randomHost()));
+        }
+        if (oneIn(10) && base.hasPeerChannel()) {
+            int host = randomHost();
+            services.add(new Scenario.Service(Bits.of(host), Scenario.Service.Kind.CONSTRAINED));
+            faults.add(Fault.onHost(Kind.EVICTION, between(5, 400), between(2, 10), host));
+        }
+        if (oneIn(8)) {
+            // A short outage gets the node paused, and the update comes before that pause ends.
+            int host = randomHost();
+            int start = oneIn(2) ? between(5, 15) : between(15, 400);
+            services.add(new Scenario.Service(Bits.of(host), Scenario.Service.Kind.GLOBAL));
+            faults.add(Fault.onHost(Kind.PAUSE, start, between(6, 11), host));
+            faults.add(Fault.onHost(Kind.GLOBAL_UPDATE, start + between(5, 25), ONE_TIME, randomHost()));
+        }
+        faults.sort(Comparator.comparingInt(Fault::startSecond));
+        return base.withTraits(traits).withServices(services).withFaults(faults);
+    }
+
     private Scenario.Service randomService() {
         int placement = Bits.of(randomHost());
-        Scenario.Service.Kind kind =
-                oneIn(4) ? Scenario.Service.Kind.VOLUME : pick(List.of(Scenario.Service.Kind.values()));
+        Scenario.Service.Kind kind = oneIn(4)
+                ? Scenario.Service.Kind.VOLUME
+                : pick(List.copyOf(EnumSet.range(Scenario.Service.Kind.STATELESS, Scenario.Service.Kind.CONSTRAINED)));
         if (kind == Scenario.Service.Kind.VOLUME && oneIn(10)) {
             placement |= Bits.of(randomHost());
         }

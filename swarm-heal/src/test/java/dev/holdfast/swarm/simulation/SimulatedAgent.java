@@ -332,7 +332,9 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         if (!host.reaches(target)
                 || target.has(Fault.Kind.POWER_OFF)
                 || target.isPaused()
-                || host.has(Fault.Kind.OVERLOAD)) {
+                || host.has(Fault.Kind.OVERLOAD)
+                || (endpoint.port() == Endpoint.GOSSIP_PORT
+                        && (target.has(Fault.Kind.GOSSIP_PORT_BLOCKED) || host.has(Fault.Kind.GOSSIP_PORT_BLOCKED)))) {
             process.delay(PROBE_TIMEOUT_MILLIS);
             return false;
         }

@@ -197,6 +197,18 @@ final class SimulatedDocker {
         return isRunning() && !forcing && isInSwarm();
     }
 
+    boolean isGossiping() {
+        return isActive() && !overlayBroken && !gossipLost && gossipCutOffBy == null;
+    }
+
+    boolean gossipsWith(SimulatedDocker other) {
+        return isGossiping()
+                && other.isGossiping()
+                && host.reaches(other.host)
+                && !host.has(Fault.Kind.GOSSIP_PORT_BLOCKED)
+                && !other.host.has(Fault.Kind.GOSSIP_PORT_BLOCKED);
+    }
+
     boolean canStartTasks() {
         return !overlayBroken && !shuttingDown && staleLinks.isEmpty();
     }

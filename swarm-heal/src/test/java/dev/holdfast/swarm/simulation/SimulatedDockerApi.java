@@ -28,6 +28,7 @@ import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -368,7 +369,10 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         return new SwarmService(
                 service.id(),
                 service.id(),
-                new SwarmService.Mode.Replicated(Bits.count(service.spec().hosts())),
+                service.spec().kind() == Scenario.Service.Kind.GLOBAL
+                        ? new SwarmService.Mode.Global()
+                        : new SwarmService.Mode.Replicated(
+                                Bits.count(service.spec().hosts())),
                 service.labels(),
                 List.of(),
                 service.version(),
@@ -391,6 +395,15 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 store.tasks().reversed(), RaftStore.Task::created, task -> toSwarmTask(task, store)));
     }
 
+    @Override
+    public ApiReply<Set<String>> listUpToDateTasks(String nodeId) {
+        return callLeader(store -> store.tasks().stream()
+                .filter(task -> task.node().equals(Optional.of(nodeId)))
+                .map(RaftStore.Task::id)
+                .filter(id -> !simulation.scheduler.outdatedSince.containsKey(id))
+                .collect(Collectors.toSet()));
+    }
+
     private TaskState desiredState(RaftStore.Task task) {
         if (!task.desired()) {
             return TaskState.SHUTDOWN;
@@ -408,7 +421,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 task.slot(),
                 desiredState(task),
                 task.state(),
-                Optional.empty(),
+                Optional.of(SwarmTask.EVICTED).filter(_ -> task.state() == TaskState.REJECTED),
                 task.updated(),
                 simulation.scenario.has(Scenario.Trait.INGRESS));
     }
@@ -487,11 +500,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         if (other == docker) {
             return docker.isActive() && !docker.overlayBroken && !docker.selfDropped;
         }
-        return isGossiping(docker) && isGossiping(other) && host.reaches(other.host);
-    }
-
-    private static boolean isGossiping(SimulatedDocker daemon) {
-        return daemon.isActive() && !daemon.overlayBroken && !daemon.gossipLost && daemon.gossipCutOffBy == null;
+        return docker.gossipsWith(other);
     }
 
     @Override
@@ -504,7 +513,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 "ingress",
                 "lb" + docker.balancerGeneration,
                 docker.balancerCreated,
-                isGossiping(docker) ? Set.of("g" + docker.gossipGeneration) : Set.of(),
+                docker.isGossiping() ? Set.of("g" + docker.gossipGeneration) : Set.of(),
                 store.services().stream()
                         .filter(_ -> simulation.scenario.has(Scenario.Trait.INGRESS))
                         .map(RaftStore.Service::id)
@@ -711,7 +720,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     }
 
     @Override
-    public ApiReply<Map<String, Instant>> findSharedVolumes(Instant since) {
+    public ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant since) {
         return new ApiReply.Ok<>(Map.of());
     }
 

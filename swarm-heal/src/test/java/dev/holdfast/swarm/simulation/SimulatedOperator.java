@@ -30,6 +30,21 @@ final class SimulatedOperator {
         }
     }
 
+    /** Runs {@code docker service update --image} for the global services. */
+    void updateGlobalServices(SimulatedDocker docker) {
+        if (simulation.raft.canCommit(docker)) {
+            simulation.scheduler.updateGlobalServices(docker.branch);
+        }
+    }
+
+    /** Changes the node's labels, which sends an event to the managers. The fault itself has the effect on the tasks. */
+    void relabel(SimulatedDocker docker) {
+        RaftBranch branch = docker.branch;
+        if (branch.leader != null && simulation.raft.canCommit(branch.leader)) {
+            docker.findNodeIn(branch).ifPresent(node -> branch.store = branch.store.with(node));
+        }
+    }
+
     /** Runs {@code docker node update --availability drain} for a node that is connected to its leader. */
     void drain(SimulatedHost host) {
         RaftBranch branch = host.docker.branch;

@@ -34,6 +34,9 @@ final class SimulatedScheduler {
     /** The Raft branch whose leader stopped each task, by task ID. */
     final Map<String, RaftBranch> stoppedBy = new HashMap<>();
 
+    /** When an update skipped each task because its node was paused, by task ID. */
+    final Map<String, Long> outdatedSince = new HashMap<>();
+
     SimulatedScheduler(Simulation simulation) {
         this.simulation = simulation;
     }
@@ -45,8 +48,8 @@ final class SimulatedScheduler {
             int number = store.services().size();
             List<SimulatedHost> hosts =
                     Bits.stream(spec.hosts()).mapToObj(simulation::host).toList();
-            boolean constrained = spec.kind() == Scenario.Service.Kind.CONSTRAINED;
-            List<String> constraints = constrained ? List.of("node.hostname==" + hosts.getFirst().name) : List.of();
+            List<String> constraints =
+                    spec.isConstrained() ? List.of("node.hostname==" + hosts.getFirst().name) : List.of();
             store = store.with(RaftStore.Service.of(number, spec), constraints, Map.of());
             for (SimulatedHost host : hosts) {
                 Instant started = host.wallClock().minus(Duration.ofDays(5));
@@ -97,6 +100,11 @@ final class SimulatedScheduler {
             assignNode(branch, task, service);
         } else if (node.isEmpty() || !canKeepTask(node.get(), service)) {
             replace(branch, task);
+        } else if (task.isRunning() && failsConstraints(node.get(), service)) {
+            replaceWithoutWaiting(
+                    branch, task.withState(TaskState.REJECTED, branch.leader.host.wallClock()), RESTART_DELAY);
+        } else if (outdatedSince.containsKey(task.id()) && !node.get().isPaused()) {
+            replaceWithoutWaiting(branch, task, /* delay= */ 0);
         } else if (nodeHasSession && task.isRunning()) {
             reconcileRunningTask(branch, task, service, node.get().host());
         } else if (nodeHasSession) {
@@ -106,6 +114,10 @@ final class SimulatedScheduler {
 
     private static boolean canKeepTask(RaftStore.Node node, RaftStore.Service service) {
         return !node.isDown() && !node.isDrained() && service.allows(node);
+    }
+
+    private static boolean failsConstraints(RaftStore.Node node, RaftStore.Service service) {
+        return service.spec().isConstrained() && node.host().has(Fault.Kind.EVICTION);
     }
 
     private static void confirmShutdown(RaftBranch branch, RaftStore.Task task, SimulatedHost host) {
@@ -163,6 +175,7 @@ final class SimulatedScheduler {
     private void assignNode(RaftBranch branch, RaftStore.Task task, RaftStore.Service service) {
         List<RaftStore.Node> eligible = branch.store.nodes().stream()
                 .filter(node -> node.isReady() && !node.isDrained() && !node.isPaused() && service.allows(node))
+                .filter(node -> !failsConstraints(node, service))
                 .toList();
         if (!eligible.isEmpty() && !branch.strandedTasks.contains(task.id())) {
             branch.store = branch.store.with(task.assignedTo(
@@ -185,6 +198,38 @@ final class SimulatedScheduler {
         RaftStore.Task replacement =
                 RaftStore.Task.pending(id, old.service(), old.slot(), now, simulation.time.now() + delay);
         branch.store = branch.store.with(replaced.markedForShutdown()).with(replacement);
+    }
+
+    /** Replaces a task with one that does not wait for its end, as after an eviction or a skipped update. */
+    private void replaceWithoutWaiting(RaftBranch branch, RaftStore.Task old, long delay) {
+        recordMove(old);
+        branch.leader.host.trace("replaces " + old.id() + " without waiting for it");
+        branch.store = branch.store
+                .with(old.markedForShutdown())
+                .with(RaftStore.Task.pending(
+                        simulation.newId("t"),
+                        old.service(),
+                        old.slot(),
+                        branch.leader.host.wallClock(),
+                        simulation.time.now() + delay));
+    }
+
+    /** Simulates an update of the global services, which stops each old task first but skips paused nodes. */
+    void updateGlobalServices(RaftBranch branch) {
+        for (RaftStore.Task task : branch.store.tasks()) {
+            RaftStore.Service service = branch.store.services().get(task.service());
+            if (service.spec().kind() == Scenario.Service.Kind.GLOBAL && task.desired() && task.isRunning()) {
+                if (branch.store
+                        .findNodeOf(task)
+                        .filter(RaftStore.Node::isPaused)
+                        .isPresent()) {
+                    outdatedSince.putIfAbsent(task.id(), simulation.time.now());
+                } else {
+                    replace(branch, task);
+                }
+                branch.store = branch.store.with(service, service.constraints(), service.labels());
+            }
+        }
     }
 
     /**

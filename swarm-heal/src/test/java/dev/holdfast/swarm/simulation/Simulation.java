@@ -333,6 +333,8 @@ final class Simulation implements AutoCloseable {
             case SELF_DROPPED -> host(fault.host()).docker.selfDropped = true;
             case MANUAL_REJOIN -> operator.rejoin(host(fault.host()).docker);
             case DEPLOY -> operator.deploy(host(fault.host()).docker);
+            case GLOBAL_UPDATE -> operator.updateGlobalServices(host(fault.host()).docker);
+            case EVICTION -> operator.relabel(host(fault.host()).docker);
             case CONFIG -> operator.createConfig(host(fault.host()).docker);
             case MANUAL_FORCE -> operator.force(host(fault.host()).docker);
             case DRAIN -> operator.drain(host(fault.host()));

@@ -2,8 +2,13 @@ package dev.holdfast.agent.monitoring.status;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
+import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.World;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -11,8 +16,19 @@ import java.util.stream.Stream;
  * rules except the forced new cluster, which is part of the {@link SwarmReport}.
  *
  * @param rules the current decision of each rule
+ * @param holds why nodes should be paused or drained now, as this host sees it; empty unless it is a manager with a leader
  */
-public record RepairReport(List<RuleStatus> rules) {
+public record RepairReport(List<RuleStatus> rules, List<HoldStatus> holds) {
+
+    /**
+     * A {@link Hold} on a node.
+     *
+     * @param node the node's host name
+     * @param reason the reason of one of the {@link dev.holdfast.swarm.core.reason.HoldReason}s
+     * @param availability {@code PAUSE} or {@code DRAIN}
+     * @param secondsLeft the time until the hold ends even if its cause persists; empty if it has no deadline
+     */
+    public record HoldStatus(String node, Reason reason, Availability availability, Optional<Long> secondsLeft) {}
 
     /** The label of one of the {@link Rules}, and its current decision. */
     public record RuleStatus(String name, @JsonUnwrapped PlanReport decision) {}
@@ -23,6 +39,19 @@ public record RepairReport(List<RuleStatus> rules) {
                 .map(rule -> new RuleStatus(
                         rule.label(), PlanReport.of(healer.round().plan(rule))))
                 .toList();
-        return new RepairReport(rules);
+        return new RepairReport(rules, holds(healer.round().world()));
+    }
+
+    private static List<HoldStatus> holds(World world) {
+        return world.nodes().stream()
+                .flatMap(node -> NodeHolds.of(node, world).stream()
+                        .map(hold -> new HoldStatus(
+                                node.name(),
+                                hold.reason().reason(),
+                                hold.availability(),
+                                hold.deadline()
+                                        .map(deadline ->
+                                                deadline.since(world.now()).toSeconds()))))
+                .toList();
     }
 }

@@ -16,6 +16,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -247,7 +248,10 @@ class PeerCodecTest {
         Map<String, DataLocation> services = IntStream.range(0, AgentReport.Containers.MAX_SERVICES)
                 .mapToObj("%025d"::formatted)
                 .collect(Collectors.toMap(id -> id, _ -> DataLocation.SHARED));
-        var containers = new AgentReport.Containers(Optional.of(services.keySet()), Optional.of(services), Set.of());
+        Set<SharedVolume> shared = services.keySet().stream()
+                .map(id -> new SharedVolume(id, Optional.of("0123456789ab")))
+                .collect(Collectors.toSet());
+        var containers = new AgentReport.Containers(Optional.of(services.keySet()), Optional.of(services), shared);
         var change = new DroppedChange(DroppedChange.Kind.SERVICE, name, DroppedChange.ChangeType.CREATED);
         var superseded = new ForceReport.Superseded(name, true, Optional.of(1000), Collections.nCopies(1000, change));
         var healing = new AgentReport.Healing(

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -66,7 +67,6 @@ final class SampleMessages {
                 new PeerRequest.Inventory(),
                 new PeerRequest.Dismiss(),
                 new PeerRequest.Heal(),
-                new PeerRequest.Drain(),
                 new PeerRequest.TasksEnd(List.of("task-id")),
                 new PeerRequest.Notes(DOCUMENT),
                 new PeerRequest.Members(memberList(), Set.of("token-id")),
@@ -116,7 +116,7 @@ final class SampleMessages {
         var containers = new AgentReport.Containers(
                 Optional.of(Set.of("service-id")),
                 Optional.of(Map.of("service-id", DataLocation.SHARED)),
-                Set.of("service-id"));
+                Set.of(new SharedVolume("service-id", Optional.of("0123456789ab"))));
         return new AgentReport("cube01", /* master= */ true, swarm, containers, healing(), addressReport());
     }
 

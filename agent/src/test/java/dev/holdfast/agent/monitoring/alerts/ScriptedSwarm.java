@@ -488,6 +488,8 @@ public final class ScriptedSwarm {
                     case Query.InspectOverlay _ ->
                         new ApiReply.Ok<>(
                                 new Overlay(reached.map(node -> node.address).collect(Collectors.toSet()), Set.of()));
+                    case Query.ProbeGossipPort(String address) ->
+                        reached.anyMatch(node -> node.address.equals(address));
                     case Query.FindReachableNodes _ ->
                         reached.filter(node -> !node.equals(self)).map(Node::id).collect(Collectors.toSet());
                     case Query.ProbeManager(Endpoint manager) ->

@@ -4,6 +4,7 @@ import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.address.ServiceAddress;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -214,7 +215,10 @@ final class SampleReports {
     }
 
     private static RepairReport repairs() {
-        return new RepairReport(List.of(new RepairReport.RuleStatus("rejoin", plan("would-leave"))));
+        return new RepairReport(
+                List.of(new RepairReport.RuleStatus("rejoin", plan("would-leave"))),
+                List.of(new RepairReport.HoldStatus(
+                        "cube02", Reason.OLD_TASKS_RUN, Availability.PAUSE, Optional.of(290L))));
     }
 
     private static PeersStatus peers() {

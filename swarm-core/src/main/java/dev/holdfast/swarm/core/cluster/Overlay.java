@@ -1,8 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
-import java.util.HashSet;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * The state of the overlay networks on the local Docker daemon. Healing uses it to detect broken overlay
@@ -25,18 +23,5 @@ public record Overlay(Set<String> peers, Set<LoadBalancer> balancers) {
                 && !balancers.isEmpty()
                 && balancers.stream()
                         .allMatch(balancer -> balancer.gossipNames().isEmpty());
-    }
-
-    /**
-     * Returns whether the daemon lists only other nodes as peers. A paused host that resumes can bring back the gossip
-     * identity from before a restart. The daemon takes that for its successor, and drops itself and its services for good.
-     */
-    public boolean hasDroppedItself(SwarmSnapshot snapshot) {
-        Set<String> others = snapshot.nodes().stream()
-                .flatMap(node -> node.hostAddress().stream())
-                .collect(Collectors.toCollection(HashSet::new));
-        snapshot.nodeAddress().ifPresent(others::remove);
-        snapshot.self().flatMap(SwarmNode::hostAddress).ifPresent(others::remove);
-        return !peers.isEmpty() && others.containsAll(peers);
     }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.cluster;
 
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
@@ -104,11 +103,6 @@ public record SwarmNode(
         return raftEndpoint().map(Endpoint::host).or(() -> address);
     }
 
-    /** Returns whether the {@link #hostAddress} is one of the given addresses. */
-    public boolean isAtAnyOf(Collection<String> addresses) {
-        return hostAddress().filter(addresses::contains).isPresent();
-    }
-
     /** Returns the Raft address, if the node is a Raft member and Docker reports its address. */
     public Optional<Endpoint> raftEndpoint() {
         return manager.flatMap(Manager::endpoint);
@@ -144,6 +138,11 @@ public record SwarmNode(
     /** Returns whether Holdfast has drained the node, which {@link #availability} and {@link #labels} do not show. */
     public boolean isDrainedByHoldfast() {
         return traits.attributes().containsKey("node.labels." + DRAINED);
+    }
+
+    /** Returns whether Holdfast has paused the node, which {@link #availability} and {@link #labels} do not show. */
+    public boolean isPausedByHoldfast() {
+        return isCordoned() && !isDrainedByHoldfast();
     }
 
     /** Returns whether Holdfast has drained or paused the node, so that it takes no new tasks. */

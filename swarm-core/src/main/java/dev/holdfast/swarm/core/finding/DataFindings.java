@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.finding;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -12,7 +13,7 @@ import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.data.DataRisk;
 import dev.holdfast.swarm.core.data.PinCandidate;
-import dev.holdfast.swarm.core.recovery.PauseNodeRule;
+import dev.holdfast.swarm.core.recovery.Writers;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -23,7 +24,6 @@ import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,45 +86,87 @@ public final class DataFindings {
     }
 
     private static List<Finding> checkSharedVolumes(World world, TaskMap taskMap) {
-        Map<String, Set<String>> servicesByNode = new HashMap<>();
-        world.peers().all().stream()
-                .map(KnownPeers.Peer::report)
-                .forEach(report -> report.nodeId()
-                        .flatMap(world::node)
-                        .ifPresent(node -> servicesByNode.put(
-                                node.id(), report.containers().sharedVolumes())));
-        world.nodeId()
-                .ifPresent(id -> servicesByNode.put(id, world.sharedVolumes().keySet()));
-        List<Finding> findings = new ArrayList<>();
-        for (TaskMap.Service service : taskMap.services()) {
-            SwarmService spec = service.spec();
-            List<String> hosts = servicesByNode.entrySet().stream()
-                    .filter(node -> node.getValue().contains(spec.id()))
-                    .map(node -> taskMap.hostOf(node.getKey()))
-                    .sorted()
-                    .toList();
-            if (!hosts.isEmpty() && spec.localData() && !spec.template().startFirst()) {
-                findings.add(new Finding(
-                        FindingCode.VOLUME_SHARED,
-                        spec.name(),
-                        "Two tasks of " + spec.name() + " have shared a volume",
-                        "On " + Excerpt.join(", ", hosts)
-                                + ", the new one started before the old one had ended. That can damage the data.",
-                        Advice.remedy(FindingCode.VOLUME_SHARED)));
-            }
+        Map<String, Set<SharedVolume>> byHost = new TreeMap<>();
+        for (KnownPeers.Peer peer : world.peers().all()) {
+            // An old report does not show that the containers are still running.
+            boolean isCurrent = peer.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now());
+            Set<SharedVolume> reported = peer.report().containers().sharedVolumes().stream()
+                    .map(shared -> isCurrent ? shared : SharedVolume.ended(shared.serviceId()))
+                    .collect(Collectors.toSet());
+            peer.report()
+                    .nodeId()
+                    .flatMap(world::node)
+                    .ifPresent(node -> byHost.put(taskMap.hostOf(node.id()), reported));
         }
-        return findings;
+        world.nodeId()
+                .ifPresent(id ->
+                        byHost.put(taskMap.hostOf(id), world.sharedVolumes().keySet()));
+        return taskMap.services().stream()
+                .map(TaskMap.Service::spec)
+                .filter(spec -> spec.localData() && !spec.template().startFirst())
+                .flatMap(spec -> checkOngoingOverlap(spec, byHost).or(() -> checkPastOverlap(spec, byHost)).stream())
+                .toList();
+    }
+
+    /**
+     * Reports two containers that are both still running, as after {@code docker restart} on a task's container. The
+     * replaced one must be killed. On a clean shutdown, PostgreSQL writes a checkpoint from its outdated state and removes
+     * the lock file, which loses the other server's writes.
+     */
+    private static Optional<Finding> checkOngoingOverlap(SwarmService service, Map<String, Set<SharedVolume>> byHost) {
+        List<String> containers = new ArrayList<>();
+        List<String> remedy = new ArrayList<>();
+        byHost.forEach((host, sharedVolumes) -> sharedVolumes.stream()
+                .filter(shared -> shared.serviceId().equals(service.id()))
+                .flatMap(shared -> shared.replacedContainerId().stream())
+                .sorted()
+                .forEach(id -> {
+                    containers.add(id + " on " + host);
+                    remedy.add("docker kill " + id + "   # on " + host
+                            + "; do not use docker stop, because a clean shutdown writes to the volume");
+                }));
+        if (containers.isEmpty()) {
+            return Optional.empty();
+        }
+        remedy.add(Advice.remedy(FindingCode.VOLUME_SHARED));
+        return Optional.of(new Finding(
+                FindingCode.VOLUME_SHARED,
+                service.name(),
+                "Two containers of " + service.name() + " are running on the same volume",
+                "Swarm has replaced container " + Excerpt.join(", ", containers)
+                        + ", but both it and its replacement are still running. That can corrupt the data.",
+                remedy));
+    }
+
+    private static Optional<Finding> checkPastOverlap(SwarmService service, Map<String, Set<SharedVolume>> byHost) {
+        List<String> hosts = byHost.entrySet().stream()
+                .filter(host -> host.getValue().contains(SharedVolume.ended(service.id())))
+                .map(Map.Entry::getKey)
+                .toList();
+        if (hosts.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Finding(
+                FindingCode.VOLUME_SHARED,
+                service.name(),
+                "Two tasks of " + service.name() + " have shared a volume",
+                "On " + Excerpt.join(", ", hosts)
+                        + ", the new one started before the old one had ended. That can damage the data.",
+                Advice.remedy(FindingCode.VOLUME_SHARED)));
     }
 
     private static List<Finding> checkUnguardedNodes(World world, TaskMap taskMap) {
         return world.nodes().stream()
                 .filter(node -> !world.policy().repairsAutomatically() && node.state() == NodeState.DOWN)
-                .filter(node -> PauseNodeRule.isUnguarded(node, world))
+                .filter(node -> node.isActive()
+                        && !node.isCordoned()
+                        && Writers.of(world).existOn(node))
                 .map(node -> new Finding(
                         FindingCode.RETURN_UNGUARDED,
                         taskMap.hostOf(node.id()),
                         "When " + node.name() + " returns, two tasks may share a volume",
-                        "These may still run there: " + Excerpt.join(", ", PauseNodeRule.findWriters(node, world))
+                        "These may still run there: "
+                                + Excerpt.join(", ", Writers.of(world).namesOn(node))
                                 + ". Under the policy observe, Holdfast does not hold the node back.",
                         "docker node update --availability pause " + taskMap.hostOf(node.id())
                                 + "   # and active again, once its old tasks have ended"))

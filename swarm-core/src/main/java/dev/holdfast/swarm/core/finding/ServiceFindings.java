@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
-import dev.holdfast.swarm.core.recovery.NodeReturn;
+import dev.holdfast.swarm.core.recovery.PendingTasks;
 import dev.holdfast.swarm.core.services.PortCheck;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.services.TaskCheck;
@@ -197,7 +197,7 @@ public final class ServiceFindings {
 
     private static boolean isStranded(String name, World world) {
         return servicesNamed(name, world)
-                .anyMatch(service -> NodeReturn.isStranded(service, tasksOf(service, world), world));
+                .anyMatch(service -> PendingTasks.isStranded(service, tasksOf(service, world), world));
     }
 
     private static boolean hasRunningTask(String name, World world) {

@@ -8,9 +8,10 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.force.HealBlockers;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.recovery.NodeReturn;
+import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
+import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
@@ -90,8 +91,8 @@ public final class AgentReportFactory {
                 world.persistentState()
                         .lostManagers()
                         .forceReport(world, Recovery.of(world).isPresent()),
-                NodeReturn.awaitingGossip(world),
-                RejoinGossipRule.asksForDrain(world));
+                NodeHolds.clearedForRestart(world),
+                RejoinGossipRule.needsDrain(world) && Gate.isReadyForClearance(Rules.REJOIN_GOSSIP, world));
     }
 
     /** Returns the last snapshot unless it is stale, as it is while Docker hangs. */

@@ -134,7 +134,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                 requests.add(new PollRequest(new Query.GetPeerReport(peer.agent()), FINAL_CHECK_MAX_AGE));
             }
         }
-        // Asking for consent has side effects, such as a drain, so it waits until the action is otherwise ready.
+        // Asking for consent has side effects, such as a demotion, so it waits until the action is otherwise ready.
         Optional<Query.Consent> consentQuery = rule.consentQuery(proposal, world);
         if (consentQuery.isPresent() && isReadyForConsent(proposal, rule, world)) {
             requests.add(new PollRequest(consentQuery.get(), FINAL_CHECK_MAX_AGE));
@@ -156,6 +156,11 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     private static boolean isReadyForConsent(Plan.Act proposal, Rule rule, World world) {
         return world.docker().isFresh(world.now())
                 && BEFORE_CONSENT.admit(proposal, rule, world).equals(proposal);
+    }
+
+    /** Returns whether the rule proposes an action that only lacks the other agents' clearance, or pins that they can add. */
+    static boolean isReadyForClearance(Rule rule, World world) {
+        return world.docker().isFresh(world.now()) && BEFORE_CONSENT.decide(rule, world) instanceof Plan.Act;
     }
 
     /** Returns the queries whose results are missing or too old to act on. */
@@ -330,12 +335,13 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     }
 
     /**
-     * Waits for the result of the rule's consent query, if it has one. That result is the peer's objection, if any.
+     * Waits for the result of the rule's consent query, which is the peer's objection, if any. A rule without such a
+     * query may wait for a clearance in another agent's report.
      */
     private static Optional<Plan> checkConsent(Plan.Act proposal, Rule rule, World world) {
         Optional<Query.Consent> consentQuery = rule.consentQuery(proposal, world);
         if (consentQuery.isEmpty()) {
-            return Optional.empty();
+            return rule.awaitClearance(proposal, world);
         }
         Optional<Plan> waitForReply = Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, world.now()));
         return world.result(consentQuery.get()).orElse(waitForReply);

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.DataLocation;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.plan.Action;
@@ -66,12 +67,12 @@ public record AgentReport(
      * @param runningServices the ids of the services that have a container on the host; not reported by a manager
      *     that sees a leader and that Holdfast has not drained, or if there are too many
      * @param dataLocations where the containers store their data, by service id, if that is known
-     * @param sharedVolumes the ids of the services of which a task has recently started beside its predecessor
+     * @param sharedVolumes the services of which two containers are using, or have recently used, the same local data
      */
     public record Containers(
             Optional<Set<String>> runningServices,
             Optional<Map<String, DataLocation>> dataLocations,
-            Set<String> sharedVolumes) {
+            Set<SharedVolume> sharedVolumes) {
         public static final Containers EMPTY = new Containers(Optional.empty(), Optional.empty(), Set.of());
         public static final int MAX_SERVICES = 200;
         private static final int MAX_DATA_LOCATIONS = 60;
@@ -80,8 +81,11 @@ public record AgentReport(
         public Containers {
             runningServices = runningServices.filter(ids -> ids.size() <= MAX_SERVICES);
             dataLocations = dataLocations.map(Containers::truncate);
-            sharedVolumes =
-                    sharedVolumes.stream().sorted().limit(MAX_SHARED_VOLUMES).collect(Collectors.toSet());
+            sharedVolumes = sharedVolumes.stream()
+                    .sorted(Comparator.comparing((SharedVolume shared) -> !shared.isOngoing())
+                            .thenComparing(SharedVolume::serviceId))
+                    .limit(MAX_SHARED_VOLUMES)
+                    .collect(Collectors.toSet());
         }
 
         /** Limits the number of entries, dropping shared data before local data. */
@@ -111,8 +115,8 @@ public record AgentReport(
      * @param blocker the reason, if any, why the agent could not heal now
      * @param foreignForce the last known force that no agent made
      * @param forces the agent's own last force, and any force that superseded its Raft state
-     * @param awaitingGossip the ids of the nodes that this manager holds back until they are in its gossip
-     * @param needsRestart whether this worker waits to be drained, so that it can restart a Docker that has lost its gossip
+     * @param clearedForRestart the ids of the nodes that this manager holds for a restart of Docker, and that may restart now
+     * @param needsRestart whether this node asks to be drained, so that it can restart a Docker that is cut off from the gossip
      */
     public record Healing(
             HealMode policy,
@@ -120,7 +124,7 @@ public record AgentReport(
             Optional<Reason> blocker,
             Optional<ForeignForce> foreignForce,
             ForceReport forces,
-            Set<String> awaitingGossip,
+            Set<String> clearedForRestart,
             boolean needsRestart) {
         public static final Healing INITIAL = new Healing(
                 HealMode.GUARDED,
@@ -128,7 +132,7 @@ public record AgentReport(
                 /* blocker= */ Optional.empty(),
                 /* foreignForce= */ Optional.empty(),
                 ForceReport.EMPTY,
-                /* awaitingGossip= */ Set.of(),
+                /* clearedForRestart= */ Set.of(),
                 /* needsRestart= */ false);
     }
 
@@ -140,7 +144,7 @@ public record AgentReport(
                 Optional.of(Reason.AGENT_NOT_UNDERSTOOD),
                 /* foreignForce= */ Optional.empty(),
                 ForceReport.EMPTY,
-                /* awaitingGossip= */ Set.of(),
+                /* clearedForRestart= */ Set.of(),
                 /* needsRestart= */ false);
         return new AgentReport(
                 agent, /* master= */ false, SwarmStatus.INITIAL, Containers.EMPTY, blocked, AddressReport.EMPTY);

@@ -8,7 +8,7 @@ import java.util.Optional;
  * The part of an {@link AgentReport} that describes past forces.
  *
  * @param secondsSinceForce the time since this agent's last force, if it has made one
- * @param recovering whether that force is recent and took effect, so that this agent drains the nodes that it cut off
+ * @param recovering whether that force is recent and took effect, so that it may have cut nodes off from the gossip
  * @param superseded present if a force on another host has replaced this manager's Raft state, until an operator
  *     has redeployed or dismissed the changes that were lost
  */

@@ -76,12 +76,6 @@ public sealed interface PeerRequest {
     record Heal() implements PeerRequest {}
 
     /**
-     * Asks the peer to drain the caller's node before a restart of Docker. The request succeeds once the node has no
-     * tasks.
-     */
-    record Drain() implements PeerRequest {}
-
-    /**
      * Warns that the leader is about to stop these tasks on the peer's host, so that the peer can hand over their
      * virtual addresses first.
      */

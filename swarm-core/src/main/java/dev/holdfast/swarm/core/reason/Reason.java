@@ -206,15 +206,15 @@ public enum Reason implements LabelledEnum {
 
     /** Services need a pin. Adding it is a service update, so it replaces the spec that a rollback restores. */
     KEEP_WITH_DATA("Swarm could start these services without their data; a pin costs their docker service rollback"),
-    NODE_ABSENT("that node is away, and at its return Swarm could start new tasks beside the old ones"),
-    /** A node is listed as ready, but may have missed its heartbeats, or may be about to. */
-    HEARTBEAT_UNCERTAIN("Swarm may still give that node up, and could then start new tasks beside the old ones"),
-    /** A node has ceased to meet a task's constraints, perhaps only for a moment. */
-    TASK_EVICTED("Swarm has evicted a task that still runs on that node, and could start a new one beside it"),
-    /** A node is drained or paused, and the next step waits until its tasks have stopped. */
-    OLD_TASKS_RUN("old tasks may still write on that node, and new ones would share their volumes"),
-    /** The wait for a node's old tasks is over, so the node is made active again. */
-    OLD_TASKS_ENDED("the old tasks of that node have ended, so it may take new ones"),
+    /** Swarm has marked a node {@code Down}, or the node has missed its heartbeats or is about to. */
+    NODE_MAY_BE_DOWN("Swarm has marked the node Down or may do so, and could then start new tasks beside the old ones"),
+    /** A node stays paused or drained, or a step waits, until tasks have stopped. */
+    OLD_TASKS_RUN("old tasks may still be running on the node, and new ones would share their volumes"),
+    /** A node is paused or drained so that its agent can restart Docker. */
+    RESTART_NEEDED("the node is cut off from the overlay networks, and its agent needs to restart Docker"),
+    CANNOT_DRAIN("a node needs to be drained, but Holdfast cannot do that safely"),
+    /** A node that Holdfast has paused or drained is under no hold anymore, so it is activated. */
+    HOLDS_ENDED("the node no longer needs to be paused or drained, so it may take new tasks"),
     /** Pins that another host added are removed. */
     PIN_LEFT_OVER("these services run with their data again, and still have the pins of another host"),
     /** Pins that this host added are removed. */

@@ -1,10 +1,7 @@
 package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
-import dev.holdfast.swarm.core.cluster.Excerpt;
-import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
-import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -18,15 +15,13 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /**
- * Performs the first steps of the {@link Recovery} that follows a force, which leaves the overlay networks broken:
- * drain the nodes, write a Raft snapshot and restart Docker. After the restart, the rule drains other nodes that need a
- * restart too ({@link DrainRequests}).
+ * Performs the central steps of the {@link Recovery} that follows a force, which leaves the overlay networks broken:
+ * once {@link HoldRule} has drained and paused the nodes, it writes a Raft snapshot and restarts Docker.
  *
- * <p>The later steps have their own rules ({@link ActivateNodeRule}, {@link StartServiceRule},
- * {@link UnpinRule}), because other hosts need them too.
+ * <p>The later steps have their own rules ({@link HoldRule}, {@link StartServiceRule}, {@link UnpinRule}), because
+ * other hosts need them too.
  */
 public final class RecoverRule implements Rule {
 
@@ -34,7 +29,7 @@ public final class RecoverRule implements Rule {
     public Plan decide(World world) {
         Recovery recovery = Recovery.of(world).orElse(null);
         if (recovery == null) {
-            return Recovery.isInDoubt(world) ? new Plan.Refuse(Reason.RESULT_UNKNOWN) : DrainRequests.planDrain(world);
+            return Recovery.isInDoubt(world) ? new Plan.Refuse(Reason.RESULT_UNKNOWN) : Plan.nothingToDo();
         }
         // The steps need a leader. The exception is a stuck daemon: the force has stopped its Swarm node without
         // starting a new one, so it gets no leader until it restarts.
@@ -46,47 +41,14 @@ public final class RecoverRule implements Rule {
             return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
         }
         return switch (recovery.phase()) {
-            case DRAIN ->
-                planDrain(
-                        recovery.nodesToDrain(),
-                        StoppedTasks.localTaskIds(world),
-                        Reason.RECOVERING,
-                        RequiredPolicy.ANY);
-            case PAUSE ->
-                new Plan.Act(new Operation.Pause(recovery.nodesToPause()), Reason.OLD_TASKS_RUN, RequiredPolicy.ANY);
+            case AWAIT_HOLDS -> new Plan.Wait(Reason.RECOVERING, "until the nodes are drained or paused", world.now());
             case SNAPSHOT -> new Plan.Act(new Operation.Snapshot(), Reason.RECOVERING, RequiredPolicy.ANY);
-            case RESTART -> {
-                Plan restart = planRestart(recovery, world);
-                yield wouldRestartCostQuorum(world) ? planRequestedDrainOr(restart, world) : restart;
-            }
+            case RESTART -> planRestart(recovery, world);
             case AWAIT_RESTART -> new Plan.Wait(Reason.RECOVERING, "until Docker has restarted", world.now());
             // The recovery skips a needed restart only if something blocks it.
             case ACTIVATE, DONE ->
-                planRequestedDrainOr(
-                        recovery.needsRestart() ? recovery.findRestartBlocker().orElseThrow() : Plan.nothingToDo(),
-                        world);
+                recovery.needsRestart() ? recovery.findRestartBlocker().orElseThrow() : Plan.nothingToDo();
         };
-    }
-
-    /** Returns whether other managers are back and need this node's vote, in which case the gate refuses a restart. */
-    private static boolean wouldRestartCostQuorum(World world) {
-        return world.managers().size() > 1
-                && Quorum.ofReachable(world.managers()).spareVotes() < 1;
-    }
-
-    /** Serves the other nodes first, because they would otherwise wait for a restart that may never happen. */
-    private static Plan planRequestedDrainOr(Plan blockedRestart, World world) {
-        return DrainRequests.planDrain(world) instanceof Plan.Act drain ? drain : blockedRestart;
-    }
-
-    /** Returns a drain that records the tasks it stops, so that their services can be started again afterwards. */
-    static Plan planDrain(
-            List<SwarmNode> nodes, Set<String> stoppedTaskIds, Reason reason, RequiredPolicy requiredPolicy) {
-        return new Plan.Act(
-                new Operation.Drain(nodes.stream().map(SwarmNode::id).toList(), stoppedTaskIds),
-                reason,
-                requiredPolicy,
-                Excerpt.join(", ", nodes.stream().map(SwarmNode::name).toList()));
     }
 
     private static Plan planRestart(Recovery recovery, World world) {
@@ -119,7 +81,7 @@ public final class RecoverRule implements Rule {
             return List.of();
         }
         Duration interval = Recovery.isInProgress(world) ? Timing.POLL_URGENT : Timing.POLL_SLOW;
-        List<PollRequest> requests = new ArrayList<>(DrainRequests.pollRequests(world));
+        List<PollRequest> requests = new ArrayList<>();
         requests.add(new PollRequest(new Query.PollDocker(), interval));
         requests.add(new PollRequest(new Query.InspectDaemon(), interval));
         if (recovery.phase() == Recovery.Phase.RESTART) {

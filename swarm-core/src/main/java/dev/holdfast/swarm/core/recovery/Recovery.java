@@ -20,7 +20,6 @@ import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -53,20 +52,15 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /** The steps of a recovery, in their normal order. */
     public enum Phase {
-        /**
-         * Drain this node and the lost nodes. Then no task starts only to be stopped again by the restart, and the
-         * restarted leader replaces the lost tasks at once instead of waiting 30 s for their nodes.
-         */
-        DRAIN,
-        /** Pause the surviving nodes with data, because {@link PauseNodeRule} can't act while Docker restarts. */
-        PAUSE,
+        /** Wait until {@link HoldRule} has applied the {@link RecoveryHold}s. */
+        AWAIT_HOLDS,
         /** Write a Raft snapshot, which saves an election after the restart. */
         SNAPSHOT,
         /** Run the command that restarts Docker. */
         RESTART,
         /** The restart command has run, but the new daemon has not been observed yet. */
         AWAIT_RESTART,
-        /** End the drain of this node. The recovery does not wait for the lost nodes, which may stay away for good. */
+        /** Wait until {@link HoldRule} has ended the drain of this node. The recovery does not wait for the lost nodes, which may stay away for good. */
         ACTIVATE,
         DONE
     }
@@ -141,11 +135,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /** Returns the step that is due now. */
     public Phase phase() {
-        if (!nodesToDrain().isEmpty()) {
-            return Phase.DRAIN;
-        }
-        if (!nodesToPause().isEmpty()) {
-            return Phase.PAUSE;
+        if (world.nodes().stream().anyMatch(node -> needsDrain(node) || needsPause(node))) {
+            return Phase.AWAIT_HOLDS;
         }
         if (needsSnapshot()) {
             return Phase.SNAPSHOT;
@@ -164,17 +155,11 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return world.self().filter(SwarmNode::isDrainedByHoldfast).isPresent();
     }
 
-    /** Returns the nodes to drain now. This node comes first, or Swarm would move the others' tasks to it. */
-    List<SwarmNode> nodesToDrain() {
-        return world.nodes().stream()
-                .filter(node -> node.isActive() && !node.isDrainedByHoldfast())
-                .filter(node -> needsDrain(node) && !wasDone(Action.DRAIN, node))
-                .sorted(Comparator.comparing(node -> !world.isOwnNode(node.id())))
-                .toList();
-    }
-
-    /** Another node is drained if it was lost at the force. {@link PauseNodeRule} sees to other absences. */
-    private boolean needsDrain(SwarmNode node) {
+    /** Returns whether the node has yet to be drained: this node before its restart, or a node that was lost at the force. */
+    boolean needsDrain(SwarmNode node) {
+        if (!node.isActive() || node.isDrainedByHoldfast() || wasDone(Action.DRAIN, node)) {
+            return false;
+        }
         if (world.isOwnNode(node.id())) {
             return isRestartNeededAndPossible() && world.docker().isSoleManager();
         }
@@ -187,15 +172,16 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return force.lostNodes().contains(node.id()) && !node.isReady();
     }
 
-    /** Returns the nodes to pause now: those that Swarm may still give up while a task writes to their data. */
-    List<String> nodesToPause() {
-
-        return world.nodes().stream()
-                .filter(node -> world.docker().isSoleManager() && isRestartNeededAndPossible())
-                .filter(node -> !world.isOwnNode(node.id()) && PauseNodeRule.isUnguarded(node, world))
-                .filter(node -> !wasDone(Action.DRAIN, node) && !wasDone(Action.PAUSE, node))
-                .map(SwarmNode::id)
-                .toList();
+    /** Returns whether another node has yet to be paused, because Swarm may mark it {@code Down} during the restart. */
+    boolean needsPause(SwarmNode node) {
+        return !world.isOwnNode(node.id())
+                && node.isActive()
+                && !node.isCordoned()
+                && !wasDone(Action.DRAIN, node)
+                && !wasDone(Action.PAUSE, node)
+                && world.docker().isSoleManager()
+                && isRestartNeededAndPossible()
+                && Writers.of(world).existOn(node);
     }
 
     /** Each node is drained or paused only once, so that an operator can activate it again. */
@@ -297,13 +283,15 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                 .filter(entry -> entry.wasExecuted() && entry.endedAt().isYoungerThan(age, world.now()));
     }
 
-    /** Returns the node's requested drains since a recent force, or else in the last hour. In the journal, their reason is {@code OVERLAY_SPLIT}. */
-    static Stream<ActionHistory.Entry> requestedDrains(SwarmNode node, World world) {
+    /** Returns how often this host has drained the node for a restart of Docker, since a recent force or else in the last hour. */
+    static long countDrainsForRestart(SwarmNode node, World world) {
         return of(world)
                 .map(recovery -> recovery.steps().executed(Action.DRAIN).stream())
                 .orElseGet(() -> attemptsWithin(Outcomes.MAX_AGE, world).filter(step -> step.action() == Action.DRAIN))
-                .filter(step -> step.act().reason() == Reason.OVERLAY_SPLIT
-                        && step.operation().nodeIds().contains(node.id()));
+                .filter(step -> step.succeeded()
+                        && step.act().reason() == Reason.RESTART_NEEDED
+                        && step.operation().nodeIds().contains(node.id()))
+                .count();
     }
 
     /** Maps each task id in the journal to the latest action that was going to stop the task. */

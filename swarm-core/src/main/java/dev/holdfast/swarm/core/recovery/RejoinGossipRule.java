@@ -1,13 +1,12 @@
 package dev.holdfast.swarm.core.recovery;
 
+import dev.holdfast.swarm.core.cluster.Gossip;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -21,7 +20,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -30,20 +28,22 @@ import java.util.stream.Stream;
  *
  * <p>Docker daemons share overlay network state by gossip, and a daemon searches for gossip peers only among the
  * managers that it knew when it started. A worker that joined through a lost manager therefore never finds the
- * healer. A node that a manager {@linkplain NodeReturn#awaitingGossip holds back} for that reason restarts as soon
- * as its old tasks have ended, and so does a worker that {@linkplain #asksForDrain asks} for that. One that has kept its tasks through a force takes three steps:
- * <ol>
- * <li>Wait for a grace period, in case the daemon finds the healer by itself.
- * <li>Ask the healer's agent to drain this node ({@link #consentQuery}). {@link DrainRequests} is the other
- * side.
- * <li>When the healer confirms that the tasks have ended, restart Docker, once for each force.
- * </ol>
+ * healer. The rule restarts Docker in these cases, each after a grace period in which the daemon may recover by itself:
+ *
+ * <ul>
+ *   <li>The healer is missing from this node's gossip, or this worker has {@linkplain Gossip#hasDroppedItself dropped
+ *       itself} from the gossip. The node first {@linkplain #needsDrain asks for a drain}.
+ *   <li>The node is still cordoned after an absence, runs no task, and is missing from the leader's gossip.
+ *   <li>This manager has dropped itself from the gossip. It needs no drain, because it can pin its own services.
+ * </ul>
+ *
+ * <p>In the first two cases, a manager must have cleared the node for the restart. {@link RestartHold} is that side.
  */
 public final class RejoinGossipRule implements Rule {
 
     @Override
     public Plan decide(World world) {
-        if (!needsNoDrain(world) && findHealerMissingFromGossip(world).isEmpty()) {
+        if (!isRestartDue(world)) {
             return Plan.nothingToDo();
         }
         return RecoverRule.restartDocker(world, Reason.OVERLAY_SPLIT, RequiredPolicy.AT_LEAST_MANUAL);
@@ -51,20 +51,21 @@ public final class RejoinGossipRule implements Rule {
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        if (!hasDroppedItself(world)
-                && !isDroppedWorker(world)
-                && waitingManagers(world).findAny().isEmpty()
-                && findRecentHealer(world).isEmpty()) {
-            return List.of();
+        boolean restartIsDue = isRestartDue(world);
+        List<AgentReport> managers = Stream.concat(clearingManagers(world), findRecentHealer(world).stream())
+                .toList();
+        List<PollRequest> requests = new ArrayList<>();
+        if (restartIsDue || !managers.isEmpty()) {
+            requests.add(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_NORMAL));
         }
-        List<PollRequest> requests =
-                new ArrayList<>(List.of(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_NORMAL)));
-        if (needsNoDrain(world)
-                || isDroppedWorker(world)
-                || findHealerMissingFromGossip(world).isPresent()) {
+        managers.stream()
+                .filter(manager -> isMissingFromGossip(manager, world))
+                .flatMap(manager -> gossipProbe(manager).stream())
+                .forEach(probe -> requests.add(new PollRequest(probe, Timing.POLL_NORMAL)));
+        if (restartIsDue || isDroppedWorker(world)) {
             requests.addAll(RecoverRule.restartPollRequests(Timing.POLL_SLOW));
         }
-        if (hasDroppedItself(world)) {
+        if (isDroppedManager(world)) {
             requests.add(new PollRequest(new Query.InspectOverlay(), Timing.POLL_NORMAL));
         }
         return List.copyOf(requests);
@@ -72,8 +73,8 @@ public final class RejoinGossipRule implements Rule {
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
-        if (needsNoDrain(world)) {
-            return Timing.HELD_BACK_GOSSIP;
+        if (isIdleAndCleared(world) || isDroppedWorker(world) || isDroppedManager(world)) {
+            return Timing.IDLE_NODE_GOSSIP;
         }
         // After an earlier attempt, the grace period has passed once, and the node may still be drained.
         Duration forceAge =
@@ -85,56 +86,44 @@ public final class RejoinGossipRule implements Rule {
     }
 
     @Override
-    public Optional<Query.Consent> consentQuery(Plan.Act action, World world) {
-        return findRecentHealer(world)
-                .filter(_ -> !needsNoDrain(world))
-                .map(healer -> new Query.RequestDrain(healer.agent()));
-    }
-
-    private static boolean needsNoDrain(World world) {
-        return isHeldBackForRestart(world) || hasDroppedItself(world);
-    }
-
-    /** Checks for {@link Overlay#hasDroppedItself} on a worker, which knows the other nodes only from their agents. */
-    public static boolean isDroppedWorker(World world) {
-        if (!world.docker().is(SwarmState.WORKER) || world.gossipPeers().isEmpty()) {
-            return false;
+    public Optional<Plan> awaitClearance(Plan.Act action, World world) {
+        if (isDroppedManager(world) || clearingManagers(world).findAny().isPresent()) {
+            return Optional.empty();
         }
-        Optional<String> own = world.docker().snapshot().orElseThrow().nodeAddress();
-        return world.peers().all().stream()
-                .map(peer -> peer.report().swarm().nodeAddress())
-                .filter(address -> !address.equals(own))
-                .flatMap(Optional::stream)
-                .toList()
-                .containsAll(world.gossipPeers());
+        return Optional.of(new Plan.Wait(Reason.OVERLAY_SPLIT, "until a manager has drained this node", world.now()));
     }
 
-    /** Returns whether such a worker would restart Docker once a manager holds it back. It can't pin its services itself. */
-    public static boolean asksForDrain(World world) {
-        return isDroppedWorker(world)
-                && world.queryResults()
-                        .get(new Query.ListGossipPeers())
-                        .orElseThrow()
-                        .wasUnchangedFor(Timing.HELD_BACK_GOSSIP)
-                && Recovery.findRestartObstacle(world).isEmpty()
-                && Recovery.mayRestart(Timing.SIDE_EFFECTS, world);
+    private static boolean isRestartDue(World world) {
+        return needsDrain(world) || isIdleAndCleared(world) || isDroppedManager(world);
     }
 
-    /** This never ends by itself. A manager needs no drain, because it pins its services first. */
-    private static boolean hasDroppedItself(World world) {
+    /** Returns whether this node needs a restart of Docker for which a manager must first drain it. */
+    public static boolean needsDrain(World world) {
+        if (isDroppedWorker(world)) {
+            return Recovery.findRestartObstacle(world).isEmpty() && Recovery.mayRestart(Timing.SIDE_EFFECTS, world);
+        }
+        return findHealerMissingFromGossip(world)
+                        .filter(healer -> isCutOffFrom(healer, world))
+                        .isPresent()
+                && !isDroppedManager(world);
+    }
+
+    /** Returns whether this node is a worker that has {@linkplain Gossip#hasDroppedItself dropped itself} from the gossip. */
+    public static boolean isDroppedWorker(World world) {
+        return world.docker().is(SwarmState.WORKER) && world.transientState().droppedFromGossip();
+    }
+
+    private static boolean isDroppedManager(World world) {
         return world.workload().filter(Workload::usesOverlay).isPresent()
                 && world.successfulResult(new Query.InspectOverlay())
-                        .filter(overlay -> overlay.hasDroppedItself(
-                                world.docker().snapshot().orElseThrow()))
+                        .filter(overlay -> world.gossipWith(overlay.peers()).hasDroppedItself())
                         .isPresent()
                 && Recovery.mayRestart(Timing.STEP, world);
     }
 
-    /** Unless there is a new force, the manager gives up its wait before a second restart would be due. */
-    private static boolean isHeldBackForRestart(World world) {
-        return waitingManagers(world)
-                        .anyMatch(manager -> isDroppedWorker(world)
-                                || isMissingFromGossip(manager.swarm().nodeAddress(), world))
+    /** Unless there is a new force, the manager's hold expires before a second restart would be due. */
+    private static boolean isIdleAndCleared(World world) {
+        return clearingManagers(world).anyMatch(manager -> isCutOffFrom(manager, world))
                 && world.successfulResult(new Query.ListTaskContainers())
                         .filter(List::isEmpty)
                         .isPresent()
@@ -142,11 +131,11 @@ public final class RejoinGossipRule implements Rule {
                         || findHealerMissingFromGossip(world).isPresent());
     }
 
-    /** Returns the agents of the managers that hold this node back until it is in their gossip. */
-    private static Stream<AgentReport> waitingManagers(World world) {
+    /** Returns the agents of the managers that have cleared this node for a restart of Docker. */
+    private static Stream<AgentReport> clearingManagers(World world) {
         return managerAgents(world)
                 .filter(report -> world.nodeId()
-                        .filter(report.healing().awaitingGossip()::contains)
+                        .filter(report.healing().clearedForRestart()::contains)
                         .isPresent())
                 .filter(report -> runsOnKnownManager(report, world));
     }
@@ -160,8 +149,7 @@ public final class RejoinGossipRule implements Rule {
 
     /** Returns the agent of the manager that has recently forced, if this node does not gossip with that manager. */
     public static Optional<AgentReport> findHealerMissingFromGossip(World world) {
-        return findRecentHealer(world)
-                .filter(healer -> isMissingFromGossip(healer.swarm().nodeAddress(), world));
+        return findRecentHealer(world).filter(healer -> isMissingFromGossip(healer, world));
     }
 
     /**
@@ -170,7 +158,7 @@ public final class RejoinGossipRule implements Rule {
      */
     private static Optional<AgentReport> findRecentHealer(World world) {
 
-        // The latest force may have been interrupted or given up. Its agent then serves no drain requests.
+        // The latest force may have been interrupted or given up. An earlier one that took effect then counts.
         Comparator<AgentReport> recoveringFirst =
                 Comparator.comparing(report -> !report.healing().forces().recovering());
         return managerAgents(world)
@@ -206,30 +194,17 @@ public final class RejoinGossipRule implements Rule {
                 .orElse(Outcomes.MAX_AGE);
     }
 
-    /**
-     * Returns whether the address is missing from this daemon's gossip peers. An empty peer list proves nothing: the
-     * daemon has no gossip at all, or the Swarm has no ingress network.
-     */
-    static boolean isMissingFromGossip(Optional<String> address, World world) {
-        Set<String> peers = world.gossipPeers();
-        return !peers.isEmpty() && address.filter(peers::contains).isEmpty();
+    /** Returns whether the manager is missing from the gossip although no firewall blocks its port, so that a restart can help. */
+    private static boolean isCutOffFrom(AgentReport manager, World world) {
+        return isMissingFromGossip(manager, world)
+                && gossipProbe(manager).flatMap(world::result).orElse(false);
     }
 
-    /** Interprets the healer's reply on the requesting node. Returns empty if the node may restart Docker. */
-    public static Optional<Plan> objectionFromReply(PeerReply reply, Timestamp now) {
-        if (reply instanceof PeerReply.Done) {
-            return Optional.empty();
-        }
-        String label = reply instanceof PeerReply.Refused refused ? refused.reason() : "";
-        Plan objection = switch (LabelledEnum.parse(Reason.class, label).orElse(Reason.OVERLAY_SPLIT)) {
-            // There is no answer that this agent understands.
-            case OVERLAY_SPLIT -> new Plan.Wait(Reason.OVERLAY_SPLIT, reply.describeFailure(), now);
-            // The healer finds that no restart is needed.
-            case NOTHING_TO_REPAIR -> Plan.nothingToDo();
-            // The drain is under way.
-            case OLD_TASKS_RUN -> new Plan.Wait(Reason.OLD_TASKS_RUN, now);
-            default -> new Plan.Refuse(Reason.CANNOT_RESTART, reply.describeFailure());
-        };
-        return Optional.of(objection);
+    private static Optional<Query.ProbeGossipPort> gossipProbe(AgentReport manager) {
+        return manager.swarm().nodeAddress().map(Query.ProbeGossipPort::new);
+    }
+
+    private static boolean isMissingFromGossip(AgentReport manager, World world) {
+        return world.gossip().membershipOf(manager.swarm().nodeAddress()) == Gossip.Membership.MISSING;
     }
 }

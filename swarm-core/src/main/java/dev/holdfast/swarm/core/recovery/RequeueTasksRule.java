@@ -16,7 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Makes Swarm replace the tasks that it has {@linkplain NodeReturn#isStranded stranded}. The rule adds a constraint
+ * Makes Swarm replace the tasks that it has {@linkplain PendingTasks#isStranded stranded}. The rule adds a constraint
  * that every node meets, and removes it again. After a change of only the constraints, Swarm replaces the tasks that
  * have no node, and keeps those that run ({@code IsTaskDirty} in SwarmKit).
  */
@@ -40,7 +40,7 @@ public final class RequeueTasksRule implements Rule {
                         Reason.TASKS_REQUEUED,
                         RequiredPolicy.ANY,
                         service.name()));
-            } else if (!mayResumeUpdate && NodeReturn.isStranded(service, tasks, world)) {
+            } else if (!mayResumeUpdate && PendingTasks.isStranded(service, tasks, world)) {
                 actions.add(new Plan.Act(
                         new Operation.Requeue(service.id(), true),
                         Reason.TASK_STRANDED,
@@ -57,7 +57,7 @@ public final class RequeueTasksRule implements Rule {
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
-        return NodeReturn.yieldToLeader(Timing.STEP, world)
+        return NodeFacts.yieldToLeader(Timing.STEP, world)
                 .plus(action.reason() == Reason.TASKS_REQUEUED ? Timing.SCHEDULING : Duration.ZERO);
     }
 }

@@ -46,8 +46,12 @@ final class Timing {
     /** The same for a manager, which was measured to need up to 77 s. */
     static final Duration MANAGER_GOSSIP = Duration.ofSeconds(90);
 
-    /** The same for a node that is held back. It is short because services wait, and a restart stops no task. */
-    static final Duration HELD_BACK_GOSSIP = Duration.ofSeconds(10);
+    /** The same for a cordoned node without tasks. It is short because services wait, and a restart stops no task. */
+    static final Duration IDLE_NODE_GOSSIP = Duration.ofSeconds(10);
+    /** Time for Docker to open its gossip port after its node has become ready. */
+    static final Duration GOSSIP_START = Duration.ofSeconds(5);
+    /** Agents report every second, so an agent has missed a report after this time. */
+    static final Duration REPORT_OVERDUE = Duration.ofSeconds(2);
 
     /** How long the journal explains a stopped task. */
     static final Duration RETENTION = Duration.ofDays(30);

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.ForceEvidence;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.rejoin.RejoinProcedure;
 import dev.holdfast.swarm.core.services.ServiceCheckSchedule;
 import dev.holdfast.swarm.core.time.Timed;
@@ -72,6 +73,7 @@ public final class BackgroundPolling {
         if (Outcomes.isUnknown(Action.RESTART_DOCKER, world) || Outcomes.isUnknown(Action.FORCE, world)) {
             requests.add(new PollRequest(new Query.InspectDaemon(), FAST_INTERVAL));
         }
+        requests.addAll(NodeHolds.pollRequests(world));
         requests.addAll(ServiceCheckSchedule.pollRequests(world));
         requests.addAll(ForceEvidence.backgroundPollRequests(world));
         requests.addAll(world.persistentState().lostManagers().pollRequests(world));

@@ -3,8 +3,7 @@ package dev.holdfast.swarm.core.rules;
 import dev.holdfast.swarm.core.force.ForceConditions;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
-import dev.holdfast.swarm.core.recovery.ActivateNodeRule;
-import dev.holdfast.swarm.core.recovery.PauseNodeRule;
+import dev.holdfast.swarm.core.recovery.HoldRule;
 import dev.holdfast.swarm.core.recovery.PinRule;
 import dev.holdfast.swarm.core.recovery.RecoverRule;
 import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
@@ -37,9 +36,8 @@ public enum Rules implements LabelledEnum, Rule {
     RECOVER(new RecoverRule()),
     RESTORE_CONTAINERS(new RestoreContainersRule()),
 
-    // These rules bring a node back after any absence.
-    PAUSE(new PauseNodeRule()),
-    ACTIVATE(new ActivateNodeRule()),
+    // These rules guard a node during a recovery or any absence, and bring it back afterwards.
+    HOLD(new HoldRule()),
     START_SERVICE(new StartServiceRule()),
     REQUEUE(new RequeueTasksRule()),
     REJOIN_GOSSIP(new RejoinGossipRule()),
@@ -80,5 +78,10 @@ public enum Rules implements LabelledEnum, Rule {
     @Override
     public Optional<Query.Consent> consentQuery(Plan.Act action, World world) {
         return rule.consentQuery(action, world);
+    }
+
+    @Override
+    public Optional<Plan> awaitClearance(Plan.Act action, World world) {
+        return rule.awaitClearance(action, world);
     }
 }

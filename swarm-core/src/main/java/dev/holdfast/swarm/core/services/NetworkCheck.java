@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.services;
 
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.CheckResult.Kind;
+import dev.holdfast.swarm.core.cluster.Gossip;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
@@ -17,7 +18,6 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -103,7 +103,7 @@ public final class NetworkCheck {
         List<LoadBalancer> stale = world.persistentState().loadBalancerGossip().findStale(overlay);
         checkLoadBalancers(snapshot, workload, stale).ifPresent(checks::add);
         if (workload.usesOverlay()) {
-            checks.addAll(checkGossipPeers(snapshot, overlay, reachableNodeIds));
+            checks.addAll(checkGossipPeers(snapshot, overlay, world.gossipWith(overlay.peers()), reachableNodeIds));
         }
         return List.copyOf(checks);
     }
@@ -181,27 +181,20 @@ public final class NetworkCheck {
      *
      * @param reachableNodeIds the ids of the nodes whose gossip port accepts connections
      */
-    static List<CheckResult> checkGossipPeers(SwarmSnapshot snapshot, Overlay overlay, Set<String> reachableNodeIds) {
-        if (overlay.lacksGossip() || overlay.hasDroppedItself(snapshot)) {
+    static List<CheckResult> checkGossipPeers(
+            SwarmSnapshot snapshot, Overlay overlay, Gossip gossip, Set<String> reachableNodeIds) {
+        if (overlay.lacksGossip() || gossip.hasDroppedItself()) {
             return List.of(ownOverlayFault(snapshot, NO_GOSSIP));
         }
         if (overlay.peers().isEmpty()) {
             // Docker lists no peers if the Swarm has no ingress network.
             return List.of();
         }
-        List<SwarmNode> absentFromGossip = snapshot.nodes().stream()
-                .filter(node -> node.isReady() && !snapshot.isOwnNode(node.id()) && !node.isAtAnyOf(overlay.peers()))
-                .toList();
-        // A worker may gossip from a different address than the leader lists, so each unknown peer may be one of the
-        // absent workers. A manager has only one address.
-        Set<String> unknownPeers = findUnknownPeers(snapshot, overlay);
-        boolean onlyWorkersAbsent =
-                absentFromGossip.stream().allMatch(node -> node.manager().isEmpty());
-        if (onlyWorkersAbsent && absentFromGossip.size() <= unknownPeers.size()) {
-            return List.of();
-        }
+        Map<Gossip.Membership, List<SwarmNode>> otherNodes = snapshot.nodes().stream()
+                .filter(node -> node.isReady() && !snapshot.isOwnNode(node.id()))
+                .collect(Collectors.groupingBy(gossip::membershipOf));
         // A restart does not help a node whose gossip port is blocked. The port check reports such a node.
-        List<SwarmNode> absentDespiteOpenPort = absentFromGossip.stream()
+        List<SwarmNode> absentDespiteOpenPort = otherNodes.getOrDefault(Gossip.Membership.MISSING, List.of()).stream()
                 .filter(node -> reachableNodeIds.contains(node.id()))
                 .toList();
         if (absentDespiteOpenPort.stream().anyMatch(node -> node.manager().isPresent())) {
@@ -213,19 +206,15 @@ public final class NetworkCheck {
                     + "; a restart of Docker on one manager joins the parts: systemctl restart docker";
             return List.of(ownOverlayFault(snapshot, text));
         }
-        if (!unknownPeers.isEmpty()) {
-            return List.of(CheckResult.notChecked(
+        List<CheckResult> checks = new ArrayList<>();
+        absentDespiteOpenPort.forEach(node -> checks.add(isolatedWorker(node)));
+        // Each unidentified peer accounts for one of the workers whose gossip address is unknown.
+        if (otherNodes.getOrDefault(Gossip.Membership.UNKNOWN, List.of()).size()
+                > gossip.unidentifiedPeers().size()) {
+            checks.add(CheckResult.notChecked(
                     Kind.OVERLAY, "which worker does not gossip with this node, because some use other addresses"));
         }
-        return absentDespiteOpenPort.stream().map(NetworkCheck::isolatedWorker).toList();
-    }
-
-    /** Returns the gossip peers whose addresses belong to no listed node. */
-    private static Set<String> findUnknownPeers(SwarmSnapshot snapshot, Overlay overlay) {
-        Set<String> addresses = new HashSet<>(overlay.peers());
-        snapshot.nodeAddress().ifPresent(addresses::remove);
-        snapshot.nodes().forEach(node -> node.hostAddress().ifPresent(addresses::remove));
-        return addresses;
+        return List.copyOf(checks);
     }
 
     private static CheckResult isolatedWorker(SwarmNode node) {

@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.recovery.NodeReturn;
+import dev.holdfast.swarm.core.recovery.PendingTasks;
 import dev.holdfast.swarm.core.recovery.StoppedTasks;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -112,7 +112,7 @@ public record TaskCheck(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stop
 
     /** The scheduler's error would mislead while a task only waits for the end of a node's return. */
     private static Optional<CheckResult> checkHeldBack(SwarmService service, List<SwarmTask> tasks, World world) {
-        return NodeReturn.findAwaitedNode(service, tasks, world)
+        return PendingTasks.findAwaitedNode(service, tasks, world)
                 .map(node -> new CheckResult(
                         Kind.TASKS,
                         Optional.of(service.name()),

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.Subnet;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
@@ -73,6 +74,7 @@ public sealed interface Query<T> {
         return switch (this) {
             case PollDocker _,
                     ListServices _,
+                    ListUpToDateTasks _,
                     InspectOverlay _,
                     ListGossipPeers _,
                     CheckStandaloneContainers _,
@@ -164,10 +166,10 @@ public sealed interface Query<T> {
     record ListGossipPeers() implements Query<ApiReply<Set<String>>> {}
 
     /**
-     * Asks the healer, the agent that ran the force, to drain this node before its Docker restarts. The result is
-     * the reason why Docker must not restart yet, or empty if it may.
+     * Checks whether Docker on another host serves a connection to its gossip port. That shows that no firewall blocks
+     * the port, and also that the daemon is running rather than frozen.
      */
-    record RequestDrain(String healer) implements Consent {}
+    record ProbeGossipPort(String address) implements Query<Boolean> {}
 
     /** Checks whether a TCP port accepts a connection. */
     record ProbeTcpPort(Endpoint endpoint) implements Query<Boolean> {}
@@ -234,13 +236,15 @@ public sealed interface Query<T> {
     /** Finds the ids of the other nodes in the {@link TaskMap} whose gossip port is open. Works without a leader. */
     record FindReachableNodes() implements Query<Set<String>> {}
 
+    /** Lists the ids of the node's tasks that match the current spec of their service. Requires a leader. */
+    record ListUpToDateTasks(String nodeId) implements Query<ApiReply<Set<String>>> {}
+
     /**
      * Finds the services of which a task on this host has started beside its predecessor, on the same local data. The
-     * result has the time of that start, by service id.
+     * result has a time at which both containers were running.
      */
-    record FindSharedVolumes() implements Query<Map<String, Instant>> {
-
-        /** How long such a start is reported. Nothing shows whether the data has been checked since. */
+    record FindSharedVolumes() implements Query<Map<SharedVolume, Instant>> {
+        /** How long an overlap is reported after it has ended. Nothing shows whether the data has been checked since. */
         public static final Duration RETENTION = Duration.ofHours(1);
     }
 

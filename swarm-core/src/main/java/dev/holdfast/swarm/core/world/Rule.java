@@ -45,6 +45,15 @@ public interface Rule {
     }
 
     /**
+     * Returns the plan to follow until another agent's report clears the action, or empty if the action is cleared or
+     * needs no clearance. This is the counterpart of {@link #consentQuery} for a request that is made in this agent's
+     * own report.
+     */
+    default Optional<Plan> awaitClearance(Plan.Act action, World world) {
+        return Optional.empty();
+    }
+
+    /**
      * Returns the first action that is within its rate limit, so that one failing target does not block the others.
      * If all actions are over their limit, returns the first.
      */

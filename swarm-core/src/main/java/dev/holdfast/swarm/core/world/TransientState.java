@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import dev.holdfast.swarm.core.cluster.Gossip;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timed;
@@ -27,6 +28,8 @@ import java.util.stream.Collectors;
  * @param partition whether this manager may be on the wrong side of a network partition
  * @param seenInGossip by agent, when its host was last among this daemon's gossip peers, with a leader and no repair
  *     under way
+ * @param droppedFromGossip whether this daemon had {@linkplain Gossip#hasDroppedItself dropped itself} when it last
+ *     listed any gossip peer
  */
 public record TransientState(
         Timestamp startedAt,
@@ -41,7 +44,8 @@ public record TransientState(
         NodeTimers nodeTimers,
         StableSince stableSince,
         PartitionDetector partition,
-        Map<String, Timestamp> seenInGossip) {
+        Map<String, Timestamp> seenInGossip,
+        boolean droppedFromGossip) {
 
     static TransientState initial(Timestamp now, PersistentState persistentState) {
         return new TransientState(
@@ -57,7 +61,8 @@ public record TransientState(
                 NodeTimers.initial(now),
                 StableSince.initial(now),
                 PartitionDetector.restore(persistentState.partition(), now),
-                Map.of());
+                Map.of(),
+                /* droppedFromGossip= */ false);
     }
 
     /** Returns since when a rule has been proposing the action, or {@code now} if the proposal is new. */
@@ -71,6 +76,8 @@ public record TransientState(
 
     /** Returns the state after an observation. The query results in {@code world} already include it. */
     TransientState update(Observation observation, World world) {
+        boolean listsGossip =
+                observation.asResultOf(new Query.ListGossipPeers()).isPresent();
         return new TransientState(
                 startedAt,
                 leaderWait.update(observation, world),
@@ -84,7 +91,13 @@ public record TransientState(
                 nodeTimers.update(observation),
                 stableSince.update(observation, world),
                 partition.update(observation, world),
-                observation.asResultOf(new Query.ListGossipPeers()).isPresent() ? updateGossip(world) : seenInGossip);
+                listsGossip ? updateGossip(world) : seenInGossip,
+                listsGossip ? isStillDropped(world.gossip()) : droppedFromGossip);
+    }
+
+    /** A daemon that has dropped itself lists no peer at all once it has lost the other nodes too. */
+    private boolean isStillDropped(Gossip gossip) {
+        return gossip.peers().isEmpty() ? droppedFromGossip : gossip.hasDroppedItself();
     }
 
     private List<Timed<Plan.Act>> updatePendingActions(Observation observation, Timestamp now) {
@@ -116,7 +129,7 @@ public record TransientState(
                         report.seesLeader() && report.healing().intent().isEmpty())
                 // A suspended host's clock stops, so a sighting from before the force could pass for a later one.
                 .filter(report -> report.healing().forces().secondsSinceForce().isPresent())
-                .filter(report -> report.swarm().nodeAddress().stream().anyMatch(world.gossipPeers()::contains))
+                .filter(report -> world.gossip().membershipOf(report.swarm().nodeAddress()) == Gossip.Membership.MEMBER)
                 .forEach(report -> seen.put(report.agent(), world.now()));
         return seen;
     }

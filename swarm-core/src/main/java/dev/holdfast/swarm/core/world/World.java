@@ -2,8 +2,10 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.Gossip;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.RaftMembership;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -20,6 +22,7 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -164,13 +167,28 @@ public record World(
     }
 
     /** Returns the latest result of {@link Query.FindSharedVolumes}. */
-    public Map<String, Instant> sharedVolumes() {
+    public Map<SharedVolume, Instant> sharedVolumes() {
         return result(new Query.FindSharedVolumes()).orElse(Map.of());
     }
 
-    /** Returns the addresses with which this daemon gossips, or none if Docker has not listed them. */
-    public Set<String> gossipPeers() {
-        return successfulResult(new Query.ListGossipPeers()).orElse(Set.of());
+    /** Returns the gossip according to the latest result of {@link Query.ListGossipPeers}. */
+    public Gossip gossip() {
+        return gossipWith(successfulResult(new Query.ListGossipPeers()).orElse(Set.of()));
+    }
+
+    /** Returns the gossip with the given peer addresses, which this daemon has listed. */
+    public Gossip gossipWith(Set<String> gossipPeers) {
+        Map<String, String> advertisedAddresses = new HashMap<>();
+        for (KnownPeers.Peer peer : peers.all()) {
+            AgentReport.SwarmStatus status = peer.report().swarm();
+            if (status.nodeId().isPresent() && status.nodeAddress().isPresent()) {
+                advertisedAddresses.put(
+                        status.nodeId().get(), status.nodeAddress().get());
+            }
+        }
+        return docker.snapshot()
+                .map(snapshot -> Gossip.of(gossipPeers, snapshot, advertisedAddresses))
+                .orElse(Gossip.UNKNOWN);
     }
 
     /** Returns the version of this node's Raft state. */

@@ -310,15 +310,16 @@ class PinsTest {
                 .removeTasks()
                 .addTask("m3", /* desired= */ TaskState.SHUTDOWN, /* state= */ TaskState.RUNNING)
                 .poll();
-        assertThat(swarm.describePlan(Rules.RECOVER)).as("without a force").isEmpty();
+        assertThat(swarm.describePlan(Rules.HOLD)).as("without a force").isEqualTo("pause host3");
 
         swarm.loseLeader().force(Result.SUCCESS).poll();
-        assertThat(swarm.describePlan(Rules.RECOVER)).isEqualTo("drain host2, host3");
+        assertThat(swarm.describePlan(Rules.HOLD)).isEqualTo("drain host2, host3");
 
-        // host3 returns, carrying the label that marks Holdfast's drain.
+        // Both nodes carry the label that marks Holdfast's drain, and host3 returns.
+        swarm.replaceNode(2, node -> node.state(NodeState.DOWN).drainedByHoldfast());
         swarm.replaceNode(3, node -> node.role(NodeRole.MANAGER).version(12).drainedByHoldfast());
         swarm.poll().advanceSeconds(LONG_WAIT_SECONDS);
-        assertThat(swarm.describePlan(Rules.ACTIVATE)).startsWith("wait");
+        assertThat(swarm.describePlan(Rules.HOLD)).startsWith("wait");
         assertThat(swarm.findingText(FindingCode.NODE_HELD_BACK)).contains("host3");
 
         // The leader no longer lists the old task, but host3's agent still reports it.
@@ -326,11 +327,11 @@ class PinsTest {
                 .poll()
                 .agentReportsRunning(/* hostNumber= */ 3, "m3", "db")
                 .advanceSeconds(LONG_WAIT_SECONDS + 1);
-        assertThat(swarm.describePlan(Rules.ACTIVATE)).startsWith("wait");
+        assertThat(swarm.describePlan(Rules.HOLD)).startsWith("wait");
 
         // The old task has ended.
         swarm.agentReportsRunning(/* hostNumber= */ 3, "m3", "web").advanceSeconds(LONG_WAIT_SECONDS);
-        assertThat(swarm.describePlan(Rules.ACTIVATE)).isEqualTo("activate host3");
+        assertThat(swarm.describePlan(Rules.HOLD)).isEqualTo("activate host3");
     }
 
     /**

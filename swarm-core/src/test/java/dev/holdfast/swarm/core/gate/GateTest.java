@@ -9,6 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
@@ -64,7 +67,17 @@ class GateTest {
     private static final Plan.Act RESTART = act(new Operation.RestartDocker(Set.of(), List.of(), Optional.empty()));
     private static final Plan.Act DEMOTE = act(new Operation.Demote("m3"));
     private static final Plan.Act REMOVE = act(new Operation.Remove("m9"));
-    private static final Query.Consent CONSENT_QUERY = new Query.RequestDrain("a2");
+    private static final Query.Consent CONSENT_QUERY = new Query.RequestReadmission(
+            new OwnNode(
+                    "m1",
+                    Optional.empty(),
+                    Optional.empty(),
+                    Endpoint.SWARM_PORT,
+                    /* manager= */ true,
+                    /* epoch= */ 0,
+                    Availability.ACTIVE),
+            List.of("a2"),
+            List.of());
 
     /**
      * A situation in which {@code check} blocks the proposal.

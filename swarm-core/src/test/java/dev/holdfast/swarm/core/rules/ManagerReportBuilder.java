@@ -23,7 +23,7 @@ final class ManagerReportBuilder {
     private long epoch;
     private long lastLogIndex;
     private ForceReport forces = ForceReport.EMPTY;
-    private Set<String> awaitingGossip = Set.of();
+    private Set<String> clearedForRestart = Set.of();
 
     ManagerReportBuilder(int hostNumber) {
         this.hostNumber = hostNumber;
@@ -57,8 +57,8 @@ final class ManagerReportBuilder {
         return this;
     }
 
-    ManagerReportBuilder awaitsInGossip(String nodeId) {
-        this.awaitingGossip = Set.of(nodeId);
+    ManagerReportBuilder clearsForRestart(String nodeId) {
+        this.clearedForRestart = Set.of(nodeId);
         return this;
     }
 
@@ -79,7 +79,7 @@ final class ManagerReportBuilder {
                 /* blocker= */ Optional.empty(),
                 /* foreignForce= */ Optional.empty(),
                 forces,
-                awaitingGossip,
+                clearedForRestart,
                 /* needsRestart= */ false);
         return new AgentReport(
                 agent, /* master= */ false, swarm, AgentReport.Containers.EMPTY, healing, AddressReport.EMPTY);

@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Reachability;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -20,12 +21,20 @@ import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
+import dev.holdfast.swarm.core.gate.AgentReportFactory;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.plan.Operation;
-import dev.holdfast.swarm.core.recovery.NodeReturn;
-import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.HoldReason;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.recovery.Hold;
+import dev.holdfast.swarm.core.recovery.NodeHolds;
+import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -211,6 +220,156 @@ class NodeReturnTest {
     }
 
     @Test
+    void doesNotPauseNodeWhoseDockerRespondsWhileItsAgentIsSilent() {
+        host.reachableNodes = Set.of("m2", "m3", "m4");
+        agentReports("db").runSeconds(2).builder.stopReports("a4");
+
+        assertThat(host.runSeconds(60).actionLog()).isEmpty();
+    }
+
+    @Test
+    void pausesNodeWithSilentAgentOnceItsDockerStopsResponding() {
+        host.reachableNodes = Set.of("m2", "m3", "m4");
+        agentReports("db").runSeconds(2).builder.stopReports("a4");
+        assertThat(host.runSeconds(10).actionLog()).isEmpty();
+
+        host.reachableNodes = Set.of("m2", "m3");
+        assertThat(host.runSeconds(2).actionLog()).isEqualTo("pause host4");
+    }
+
+    /** Pauses host 4 because its agent dies, and updates "db" in a way that skips the paused node. */
+    private void updateDuringPause() {
+        agentReports("db").runSeconds(2).builder.stopReports("a4");
+        assertThat(host.runSeconds(7).actionLog()).isEqualTo("pause host4");
+        host.outdatedTasks = Set.of("old");
+    }
+
+    @Test
+    void drainsPausedNodeWhoseGlobalTaskMissedAnUpdate() {
+        host.tasks.set(1, oldTask().slot(0).build());
+        deploy(database().replicas(ServiceBuilder.GLOBAL));
+        updateDuringPause();
+
+        assertThat(host.runSeconds(120).actionLog()).isEqualTo("pause host4; drain host4");
+        host.tasks.removeLast();
+        assertThat(agentReports().runSeconds(2).actionLog()).isEqualTo("pause host4; drain host4; activate host4");
+    }
+
+    @Test
+    void keepsNodePausedIfTheDrainForAnOutdatedTaskWouldEndAJob() {
+        host.tasks.add(new TaskBuilder("run", "job").nodeId("m4").build());
+        host.otherServices = List.of(
+                database().replicas(ServiceBuilder.GLOBAL).build(),
+                new ServiceBuilder("job").withRestartPolicyNone().build());
+        host.runSeconds(20);
+        updateDuringPause();
+
+        assertThat(host.runSeconds(600).actionLog()).isEqualTo("pause host4");
+        assertThat(host.builder.plan(Rules.HOLD).explanation())
+                .isEqualTo(
+                        "a node needs to be drained, but Holdfast cannot do that safely (a drain would end job, whose restart policy is none;"
+                                + " host4 stays paused until you run docker stop there on the container of the global service that was updated during the pause)");
+        assertThat(endOldTask().runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @Test
+    void journalsTheReasonOfEachHoldAndGivesItADeadlineOnceTheNodeIsBack() {
+        giveUp();
+        assertThat(host.executed).map(Plan.Act::reason).containsExactly(Reason.NODE_MAY_BE_DOWN);
+        assertThat(holdsOfHost4())
+                .containsExactly(new Hold(HoldReason.NODE_MAY_BE_DOWN, Availability.PAUSE, Optional.empty()));
+
+        Timestamp deadline = comeBack().builder.world().now().plus(Duration.ofMinutes(5));
+        host.runSeconds(10);
+        assertThat(holdsOfHost4())
+                .containsExactly(new Hold(HoldReason.OLD_TASKS_RUN, Availability.PAUSE, Optional.of(deadline)));
+    }
+
+    private List<Hold> holdsOfHost4() {
+        World world = host.builder.world();
+        return NodeHolds.of(world.node("m4").orElseThrow(), world);
+    }
+
+    @Test
+    void pausesAnotherNodeWhileAnActivationKeepsFailing() {
+        host.putNode(new NodeBuilder(5).drainedByHoldfast().build()).actionResult = Result.FAILURE;
+        host.runSeconds(30).actionResult = Result.SUCCESS;
+
+        assertThat(giveUp().actionLog()).endsWith("activate host5; pause host4");
+    }
+
+    @Test
+    void activatesANodeInObserveModeWhileAnotherWouldBePaused() {
+        host.switchToObserveMode()
+                .putNode(new NodeBuilder(5).drainedByHoldfast().build());
+
+        assertThat(giveUp().runSeconds(5).actionLog()).isEqualTo("activate host5");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, false", ServiceBuilder.GLOBAL + ", true"})
+    void doesNotDrainForAnUpdateThatKeepsItsOwnOrder(int replicas, boolean startFirst) {
+        ServiceBuilder service = database().replicas(replicas);
+        deploy(startFirst ? service.startFirst() : service);
+        updateDuringPause();
+
+        assertThat(host.runSeconds(120).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @Test
+    void activatesWorkerThatGossipsFromAnotherAddressAtOnce() {
+        host.reachableNodes = Set.of("m2", "m3", "m4");
+        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4");
+        giveUp();
+        endOldTask();
+        agentReports();
+
+        // The agent reports the advertised address, 10.0.0.4. The leader lists the source address of the session.
+        host.putNode(new NodeBuilder(4).address("10.0.0.44").pausedByHoldfast().build());
+        assertThat(host.runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @Test
+    void neverAsksForARestartOfANodeWhoseGossipPortIsBlocked() {
+        giveUp().gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
+        endOldTask();
+        agentReports();
+        comeBack();
+
+        for (int second = 0; second < 7; second++) {
+            assertThat(nodesToldToRestart(host.runSeconds(1))).isEmpty();
+        }
+        assertThat(host.actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @Test
+    void doesNotRestartIfTheGossipPortOfTheManagerIsBlocked() {
+        host.gossipPeers = Set.of("10.0.0.1");
+        host.reachableNodes = Set.of();
+        host.builder.receiveReports(
+                new ManagerReportBuilder(2).leader("m1").clearsForRestart("m1").build());
+
+        assertThat(host.runSeconds(60).actionLog()).isEmpty();
+    }
+
+    @Test
+    void doesNotAskForADrainInObserveMode() {
+        host.switchToObserveMode().builder.withDocker(SwarmState.WORKER);
+        host.gossipPeers = Set.of("10.0.0.2", "10.0.0.3");
+
+        assertThat(AgentReportFactory.create("a1", host.runSeconds(60).builder.world())
+                        .healing()
+                        .needsRestart())
+                .isFalse();
+    }
+
+    private static Set<String> nodesToldToRestart(RecoveryFixture manager) {
+        return AgentReportFactory.create("a1", manager.builder.world())
+                .healing()
+                .clearedForRestart();
+    }
+
+    @Test
     void ignoresAgentThatSaidGoodbye() {
         agentReports("db").runSeconds(2).builder.stopReports("a4").receiveShutdown("a4");
 
@@ -240,12 +399,13 @@ class NodeReturnTest {
 
     @Test
     void holdsNodeBackUntilItIsInTheGossip() {
+        host.reachableNodes = Set.of("m2", "m3", "m4");
         giveUp().gossipPeers = Set.of("10.0.0.1");
         endOldTask();
         agentReports();
 
         assertThat(comeBack().runSeconds(60).actionLog()).isEqualTo("pause host4");
-        assertThat(NodeReturn.awaitingGossip(host.builder.world())).containsExactly("m4");
+        assertThat(nodesToldToRestart(host)).containsExactly("m4");
         host.gossipPeers = Set.of("10.0.0.1", "10.0.0.4");
         assertThat(host.runSeconds(1).actionLog()).isEqualTo(HELD_AND_RELEASED);
     }
@@ -259,7 +419,7 @@ class NodeReturnTest {
                 new ApiReply.Ok<>(taskRuns ? List.of(RuleFixtures.localContainer("web", false)) : List.of()));
         host.builder.receiveReports(new ManagerReportBuilder(sender)
                 .leader("m1")
-                .awaitsInGossip("m1")
+                .clearsForRestart("m1")
                 .build());
 
         assertThat(host.runSeconds(15).actionLog()).isEqualTo(actions);
@@ -282,16 +442,20 @@ class NodeReturnTest {
 
         assertThat(host.runSeconds(60).actionLog()).isEmpty();
         assertThat(findings(FindingCode.NETWORK_BROKEN)).hasSize(count);
-        assertThat(RejoinGossipRule.asksForDrain(host.builder.world())).isEqualTo(count > 0);
+        assertThat(AgentReportFactory.create("a1", host.builder.world())
+                        .healing()
+                        .needsRestart())
+                .isEqualTo(count > 0);
 
         host.builder.receiveReports(
-                new ManagerReportBuilder(2).leader("m2").awaitsInGossip("m1").build());
+                new ManagerReportBuilder(2).leader("m2").clearsForRestart("m1").build());
         assertThat(host.runSeconds(30).actionLog()).isEqualTo(count > 0 ? "restart-docker" : "");
     }
 
     @ParameterizedTest
-    @CsvSource({"GUARDED, drain host4", "MANUAL, drain host4", "OBSERVE, ''"})
-    void holdsWorkerBackThatAsksForADrain(HealMode policy, String actions) {
+    @CsvSource({"GUARDED, true, drain host4", "MANUAL, true, drain host4", "OBSERVE, true, ''", "GUARDED, false, ''"})
+    void drainsWorkerThatAsksForItIfARestartCanHelp(HealMode policy, boolean gossipPortOpen, String actions) {
+        host.reachableNodes = gossipPortOpen ? Set.of("m2", "m3", "m4") : Set.of("m2", "m3");
         AgentReport worker = WorldBuilder.report(4, SwarmState.WORKER);
         host.putNode(new NodeBuilder(4).build());
         var asks = new AgentReport.Healing(
@@ -319,7 +483,7 @@ class NodeReturnTest {
     @Test
     void restartsAgainAfterANewForce() {
         host.gossipPeers = Set.of("10.0.0.1");
-        ManagerReportBuilder manager = new ManagerReportBuilder(2).leader("m1").awaitsInGossip("m1");
+        ManagerReportBuilder manager = new ManagerReportBuilder(2).leader("m1").clearsForRestart("m1");
         host.builder.receiveReports(manager.build());
         host.runSeconds(100).builder.receiveReports(manager.forcedSecondsAgo(30).build());
 
@@ -426,8 +590,30 @@ class NodeReturnTest {
     }
 
     @Test
+    void namesTheContainerToKillWhileBothStillRun() {
+        host.builder.stub(
+                new Query.FindSharedVolumes(), Map.of(new SharedVolume("db", Optional.of("0123456789ab")), host.now()));
+
+        assertThat(findings(FindingCode.VOLUME_SHARED)).singleElement().satisfies(finding -> {
+            assertThat(finding.text())
+                    .isEqualTo(
+                            "Two containers of db are running on the same volume. Swarm has replaced"
+                                    + " container 0123456789ab on host1, but both it and its replacement are still running. That can corrupt the data.");
+            assertThat(finding.remedy())
+                    .containsExactly(
+                            "docker kill 0123456789ab   # on host1; do not use docker stop, because a clean shutdown writes to the volume",
+                            "Check that service's log and its latest writes. If they are damaged, restore a backup.");
+        });
+    }
+
+    @Test
+    void neverPutsAMalformedContainerIdIntoACommand() {
+        assertThat(new SharedVolume("db", Optional.of("$(reboot)abc"))).isEqualTo(SharedVolume.ended("db"));
+    }
+
+    @Test
     void reportsSharedVolumeUnlessTheServiceAsksForIt() {
-        host.builder.stub(new Query.FindSharedVolumes(), Map.of("db", host.now()));
+        host.builder.stub(new Query.FindSharedVolumes(), Map.of(SharedVolume.ended("db"), host.now()));
         assertThat(findings(FindingCode.VOLUME_SHARED))
                 .map(Finding::text)
                 .containsExactly(

@@ -240,7 +240,7 @@ class PartitionTest {
                 /* blocker= */ Optional.empty(),
                 /* foreignForce= */ Optional.empty(),
                 usual.healing().forces(),
-                /* awaitingGossip= */ Set.of(),
+                /* clearedForRestart= */ Set.of(),
                 /* needsRestart= */ false);
         builder.receiveReports(new AgentReport(
                 usual.agent(), usual.master(), usual.swarm(), usual.containers(), healing, usual.serving()));

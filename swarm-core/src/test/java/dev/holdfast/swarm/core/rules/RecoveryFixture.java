@@ -75,8 +75,7 @@ final class RecoveryFixture {
     private static final Set<Rules> REPAIR_RULES = EnumSet.of(
             Rules.RECOVER,
             Rules.RESTORE_CONTAINERS,
-            Rules.PAUSE,
-            Rules.ACTIVATE,
+            Rules.HOLD,
             Rules.REJOIN_GOSSIP,
             Rules.START_SERVICE,
             Rules.REQUEUE,
@@ -92,6 +91,9 @@ final class RecoveryFixture {
     Set<String> gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
     /** The ids of the other nodes whose gossip port accepts connections. */
     Set<String> reachableNodes = Set.of("m2", "m3");
+
+    /** The ids of the tasks that a service update has skipped. */
+    Set<String> outdatedTasks = Set.of();
 
     String gossipName = "first";
     private Instant loadBalancerCreated = Instant.EPOCH;
@@ -123,6 +125,12 @@ final class RecoveryFixture {
             case Query.CheckGossipPort _ -> gossipPortOpen;
             case Query.ListGossipPeers _ -> new ApiReply.Ok<>(gossipPeers);
             case Query.FindReachableNodes _ -> reachableNodes;
+            case Query.ProbeGossipPort(String address) -> reachableNodes.contains(address.replace("10.0.0.", "m"));
+            case Query.ListUpToDateTasks _ ->
+                new ApiReply.Ok<>(tasks.stream()
+                        .map(SwarmTask::id)
+                        .filter(id -> !outdatedTasks.contains(id))
+                        .collect(Collectors.toSet()));
             case Query.ProbeTcpPort _ -> false;
             case Query.ProbeManager _ -> new ProbeHistory.ProbeResult(ProbeOutcome.SILENT, List.of(), Optional.empty());
             case Query.ProbeWitness(Witness witness) -> new Witness.ProbeResult(witness, Witness.Outcome.ANSWERED, "");

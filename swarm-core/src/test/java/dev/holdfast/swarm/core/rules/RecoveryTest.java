@@ -17,18 +17,17 @@ import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.peer.AgentReport;
-import dev.holdfast.swarm.core.peer.PeerReply;
-import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.recovery.DrainRequests;
+import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.recovery.Recovery;
-import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.time.Instant;
@@ -123,7 +122,7 @@ class RecoveryTest {
         workerRequestsDrain();
         host.runSeconds(5);
 
-        assertThat(replyToWorker()).isInstanceOf(PeerReply.Done.class);
+        assertThat(clearedForRestart()).containsExactly("m4");
     }
 
     @Test
@@ -186,7 +185,7 @@ class RecoveryTest {
     @Test
     void pinsServiceWithLocalDataToItsHostBeforeDraining() {
         host.web = RecoveryFixture.webService().withLocalData().build();
-        assertThat(host.runSeconds(1).force().plan(Rules.RECOVER)).isEqualTo("pin keep-with-data");
+        assertThat(host.runSeconds(1).force().plan(Rules.HOLD)).isEqualTo("pin keep-with-data");
     }
 
     @ParameterizedTest
@@ -381,9 +380,10 @@ class RecoveryTest {
         host.gossipPeers = GOSSIP_WITHOUT_WORKER;
 
         workerRequestsDrain();
-        assertThat(replyToWorker()).as("before the drain").isInstanceOf(PeerReply.Refused.class);
+        assertThat(clearedForRestart()).as("before the drain").isEmpty();
         host.runSeconds(10);
-        assertThat(replyToWorker()).as("after the drain").isInstanceOf(PeerReply.Done.class);
+        assertThat(clearedForRestart()).as("after the drain").containsExactly("m4");
+        workerReports(/* needsRestart= */ false);
         assertThat(host.runSeconds(30).actionLog()).doesNotContain("activate host4");
 
         host.gossipPeers = GOSSIP_WITH_WORKER;
@@ -411,16 +411,25 @@ class RecoveryTest {
     }
 
     @Test
-    void refusesToDrainWorkerThatIsInGossip() {
+    void clearsWorkerThatHasNotFoundTheLeaderAsSoonAsItIsDrained() {
         recoverWithSurvivingWorker();
-        host.gossipPeers = GOSSIP_WITH_WORKER;
+        host.tasks.set(0, taskOnWorker().build());
+        host.withNode(4, NodeState.DOWN);
 
         workerRequestsDrain();
 
-        assertThat(replyToWorker()).isInstanceOf(PeerReply.Refused.class);
-        host.runSeconds(10);
-        assertThat(replyToWorker()).isInstanceOf(PeerReply.Refused.class);
-        assertThat(host.runSeconds(40).actionLog()).isEqualTo(FULL_RECOVERY);
+        assertThat(host.runSeconds(2).actionLog()).endsWith("drain host4");
+        assertThat(clearedForRestart()).containsExactly("m4");
+    }
+
+    @Test
+    void givesUpAfterThreeDrainsForTheSameRestart() {
+        recoverWithSurvivingWorker();
+        workerRequestsDrain();
+
+        assertThat(host.runSeconds(600).actionLog())
+                .isEqualTo(FULL_RECOVERY + "; drain host4; activate host4".repeat(3));
+        assertThat(host.plan(Rules.HOLD)).isEqualTo("refuse cannot-drain");
     }
 
     @Test
@@ -437,6 +446,7 @@ class RecoveryTest {
                         .desired(TaskState.SHUTDOWN)
                         .state(TaskState.SHUTDOWN)
                         .build());
+        workerReports(/* needsRestart= */ false);
 
         assertThat(host.runSeconds(100).actionLog()).endsWith("drain host4; start-service web; activate host4");
     }
@@ -454,22 +464,33 @@ class RecoveryTest {
 
     /** Completes a recovery that host 4 (10.0.0.4) survives. By default that host is missing from the gossip. */
     private void recoverWithSurvivingWorker() {
+        host.reachableNodes = Set.of("m4");
         host.force().withNode(4, NodeState.READY).runSeconds(60);
     }
 
     /** Host 4 asks to be drained, so that it can restart Docker and rejoin the overlay networks' gossip. */
     private void workerRequestsDrain() {
+        workerReports(/* needsRestart= */ true);
+    }
+
+    private void workerReports(boolean needsRestart) {
         AgentReport worker = WorldBuilder.report(4, SwarmState.WORKER);
         var noTasks =
                 new AgentReport.Containers(Optional.of(Set.of()), /* dataLocations= */ Optional.empty(), Set.of());
-        host.builder
-                .receiveReports(new AgentReport(
-                        worker.agent(), worker.master(), worker.swarm(), noTasks, worker.healing(), worker.serving()))
-                .apply(new Observation.PeerRequested("a4", new PeerRequest.Drain()));
+        var healing = new AgentReport.Healing(
+                HealMode.GUARDED,
+                /* intent= */ Optional.empty(),
+                /* blocker= */ Optional.empty(),
+                /* foreignForce= */ Optional.empty(),
+                ForceReport.EMPTY,
+                /* clearedForRestart= */ Set.of(),
+                needsRestart);
+        host.builder.receiveReports(
+                new AgentReport(worker.agent(), worker.master(), worker.swarm(), noTasks, healing, worker.serving()));
     }
 
-    private PeerReply replyToWorker() {
-        return DrainRequests.reply("a4", host.builder.runRound().world());
+    private Set<String> clearedForRestart() {
+        return NodeHolds.clearedForRestart(host.builder.runRound().world());
     }
 
     private TaskBuilder taskOnWorker() {

@@ -8,9 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Gossip;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -30,8 +32,11 @@ class NetworkCheckTest {
     private List<String> faultyNodesWithPeers(String... peerAddresses) {
         SwarmSnapshot snapshot = SnapshotBuilder.withLeader(leader(1), manager(2), worker(3), downWorker(4))
                 .build();
-        List<CheckResult> faults =
-                NetworkCheck.checkGossipPeers(snapshot, new Overlay(Set.of(peerAddresses), Set.of()), reachableNodes);
+        List<CheckResult> faults = NetworkCheck.checkGossipPeers(
+                snapshot,
+                new Overlay(Set.of(peerAddresses), Set.of()),
+                Gossip.of(Set.of(peerAddresses), snapshot, Map.of()),
+                reachableNodes);
         assertThat(faults).allMatch(fault -> fault.kind() == CheckResult.Kind.OVERLAY);
         return faults.stream().map(fault -> fault.nodeId().orElseThrow()).toList();
     }

@@ -1,0 +1,86 @@
+package dev.holdfast.swarm.core.cluster;
+
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The members of the gossip cluster, as the local Docker daemon lists them. Daemons share the state of the overlay
+ * networks by gossip on port 7946, so tasks on a node outside the gossip can neither find nor be found by other tasks.
+ *
+ * <p>A node gossips from its advertised address. The leader lists a worker under the source address of its session
+ * instead, and the two differ if the worker has several addresses. Only the worker's agent knows the advertised one.
+ *
+ * @param peers the addresses of the members. Empty if they are unknown, if the daemon's gossip is not running, or if
+ *     the Swarm has no ingress network, so an empty set proves nothing
+ * @param ownAddresses the addresses of this node
+ * @param nodes the Swarm's nodes; empty on a worker
+ * @param advertisedAddresses the addresses that the other agents report for their nodes, by node id
+ */
+public record Gossip(
+        Set<String> peers, Set<String> ownAddresses, List<SwarmNode> nodes, Map<String, String> advertisedAddresses) {
+
+    public static final Gossip UNKNOWN = new Gossip(Set.of(), Set.of(), List.of(), Map.of());
+
+    public static Gossip of(Set<String> peers, SwarmSnapshot snapshot, Map<String, String> advertisedAddresses) {
+        Set<String> ownAddresses = new HashSet<>();
+        snapshot.nodeAddress().ifPresent(ownAddresses::add);
+        snapshot.self().flatMap(SwarmNode::hostAddress).ifPresent(ownAddresses::add);
+        return new Gossip(peers, ownAddresses, snapshot.nodes(), advertisedAddresses);
+    }
+
+    /** Whether a node is in the gossip. */
+    public enum Membership {
+        MEMBER,
+        MISSING,
+        /** The daemon lists no peers, or the node may be one of the {@link #unidentifiedPeers}. */
+        UNKNOWN
+    }
+
+    public Membership membershipOf(SwarmNode node) {
+        Membership byAddress = membershipOf(addressOf(node));
+        boolean mayUseOtherAddress = node.manager().isEmpty()
+                && !advertisedAddresses.containsKey(node.id())
+                && !unidentifiedPeers().isEmpty();
+        return byAddress == Membership.MISSING && mayUseOtherAddress ? Membership.UNKNOWN : byAddress;
+    }
+
+    /** Returns the membership of the node that advertises the given address. */
+    public Membership membershipOf(Optional<String> advertisedAddress) {
+        if (peers.isEmpty()) {
+            return Membership.UNKNOWN;
+        }
+        return advertisedAddress.filter(peers::contains).isPresent() ? Membership.MEMBER : Membership.MISSING;
+    }
+
+    /** Returns the address from which the node gossips, as far as it is known. */
+    public Optional<String> addressOf(SwarmNode node) {
+        return node.raftEndpoint()
+                .map(Endpoint::host)
+                .or(() -> Optional.ofNullable(advertisedAddresses.get(node.id())))
+                .or(node::address);
+    }
+
+    /** Returns the peers whose addresses belong to no known node. */
+    public Set<String> unidentifiedPeers() {
+        Set<String> unidentified = new HashSet<>(peers);
+        unidentified.removeAll(ownAddresses);
+        unidentified.removeAll(advertisedAddresses.values());
+        nodes.forEach(node -> node.hostAddress().ifPresent(unidentified::remove));
+        return unidentified;
+    }
+
+    /**
+     * Returns whether the daemon lists only other nodes as peers. When a paused virtual machine resumes, it can spread
+     * the identity that this daemon had before a restart. The daemon takes that identity for its successor, and removes
+     * itself and its services from the gossip until it is restarted.
+     */
+    public boolean hasDroppedItself() {
+        return !peers.isEmpty()
+                && Collections.disjoint(peers, ownAddresses)
+                && unidentifiedPeers().isEmpty();
+    }
+}

@@ -1,0 +1,89 @@
+package dev.holdfast.swarm.core.recovery;
+
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Looks up what a manager knows about a node from the Swarm, from the node's agent and from probes. */
+final class NodeFacts {
+
+    /** A successful probe shows for this long that Docker is alive. Probes are repeated every second. */
+    private static final Duration PROBE_MAX_AGE = Duration.ofSeconds(3);
+
+    private NodeFacts() {}
+
+    /** Returns since when the node has had its current state and availability. Most deadlines count from this time. */
+    static Timestamp unchangedSince(SwarmNode node, World world) {
+        return world.transientState().nodeTimers().unchangedSince(node);
+    }
+
+    /** Returns the tasks that the node is meant to keep, which it has if it was paused and never marked {@code Down}. */
+    static Stream<SwarmTask> keptTasks(SwarmNode node, Workload workload) {
+        return workload.tasks().stream()
+                .filter(task -> task.isOn(node.id()) && task.isWanted() && task.mayRun() && !node.isDrained());
+    }
+
+    /** Returns the agent of another node, if it has ever reported. */
+    static Optional<KnownPeers.Peer> agent(SwarmNode node, World world) {
+        return world.peers().all().stream()
+                .filter(peer ->
+                        peer.report().isFromNode(node.id()) || world.peers().isAt(peer.name(), node.hostAddress()))
+                .max(Comparator.comparing(KnownPeers.Peer::reportedAt));
+    }
+
+    /** Returns the report of another node's agent, unless that agent is silent. */
+    static Optional<AgentReport> currentReport(SwarmNode node, World world) {
+        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .filter(report -> report.isFromNode(node.id()))
+                .findFirst();
+    }
+
+    /** Returns the ids of the services with a container on the node, at least of those with data, if its agent lists them. */
+    static Optional<Set<String>> runningServices(SwarmNode node, World world) {
+        if (world.isOwnNode(node.id())) {
+            return world.successfulResult(new Query.ListTaskContainers()).map(TaskContainer::serviceIds);
+        }
+        return currentReport(node, world)
+                .map(AgentReport::containers)
+                .flatMap(containers -> containers
+                        .runningServices()
+                        .or(() -> containers.dataLocations().map(Map::keySet)));
+    }
+
+    /** Returns the query that probes the node's Docker, if the node has an address. */
+    static Optional<Query.ProbeGossipPort> gossipProbe(SwarmNode node, World world) {
+        return world.gossip().addressOf(node).map(Query.ProbeGossipPort::new);
+    }
+
+    /** Returns whether the node's Docker has just responded on its gossip port. */
+    static boolean dockerResponds(SwarmNode node, World world) {
+        return gossipProbe(node, world)
+                .flatMap(world.queryResults()::get)
+                .filter(result -> result.value() && result.receivedAt().isYoungerThan(PROBE_MAX_AGE, world.now()))
+                .isPresent();
+    }
+
+    /** Returns whether another host is the leader, and its agent is reporting. */
+    static boolean hearsLeadersAgent(World world) {
+        return world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .anyMatch(report -> report.seesLeader()
+                        && report.nodeId().equals(world.docker().lastLeaderId()));
+    }
+
+    /** Returns the delay if the leader's agent is there to take a step first, so that the step is taken only once. */
+    static Duration yieldToLeader(Duration delay, World world) {
+        return hearsLeadersAgent(world) ? delay : Duration.ZERO;
+    }
+}

@@ -1,0 +1,133 @@
+package dev.holdfast.swarm.core.recovery;
+
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.reason.HoldReason;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Holds a node on which an old task may still be running, in the cases in which Swarm itself would not wait for it. A
+ * new task would share the old task's volumes, and the old task's shutdown can remove the overlay network from under
+ * the new one.
+ */
+final class OldTasksHold {
+
+    private static final Hold PAUSE = Hold.pause(HoldReason.OLD_TASKS_RUN);
+
+    private OldTasksHold() {}
+
+    static Optional<Hold> find(SwarmNode node, World world) {
+        Workload workload = world.workload().orElse(null);
+        if (workload == null) {
+            return Optional.empty();
+        }
+        if (!node.isCordoned()) {
+            return Optional.of(PAUSE).filter(_ -> runsEvictedWriter(node, workload, world));
+        }
+        return findTimeout(node, workload, world)
+                .filter(_ -> node.isReady())
+                .map(timeout ->
+                        PAUSE.until(NodeFacts.unchangedSince(node, world).plus(timeout)));
+    }
+
+    /**
+     * Swarm counts an evicted task as ended while its container is still stopping. A node fails its constraints for some
+     * seconds if a label is removed and added again, or if a new leader mistakes a twice-forwarded session for the
+     * forwarder's own, and renames its node.
+     */
+    private static boolean runsEvictedWriter(SwarmNode node, Workload workload, World world) {
+        Instant earliest = world.now().wall().minus(Timing.WRITER_STOP);
+        return workload.tasks().stream()
+                .filter(task -> task.isEvicted() && task.isOn(node.id()) && task.hasFailedSince(earliest))
+                .map(SwarmTask::serviceId)
+                .filter(id ->
+                        NodeFacts.runningServices(node, world).orElse(Set.of()).contains(id))
+                // If the service already has a new task on the node, the container may belong to that one.
+                .filter(id -> workload.tasks().stream()
+                        .noneMatch(task -> task.serviceId().equals(id) && task.isOn(node.id()) && task.mayRun()))
+                .anyMatch(Writers.of(world)::isWriter);
+    }
+
+    /** Returns how long to wait at most for the old tasks of a cordoned node, or empty if it has none. */
+    private static Optional<Duration> findTimeout(SwarmNode node, Workload workload, World world) {
+        Optional<Set<String>> reported = NodeFacts.runningServices(node, world);
+        // Only the node's agent knows the tasks of an overruled leader, and those that Swarm has forgotten after a day.
+        Set<String> oldServices = new HashSet<>(reported.orElse(Set.of()));
+        NodeFacts.keptTasks(node, workload).map(SwarmTask::serviceId).forEach(oldServices::remove);
+        workload.tasks().stream()
+                .filter(task -> task.isOn(node.id()) && task.mayRun() && (node.isDrained() || !task.isWanted()))
+                .forEach(task -> oldServices.add(task.serviceId()));
+        if (oldServices.isEmpty()) {
+            return Optional.of(Timing.TASK_STOP).filter(_ -> mayHaveUnknownTasks(node, workload, world));
+        }
+        // The leader may list a task as running forever although its container is gone, so the agent's list decides.
+        reported.ifPresent(oldServices::retainAll);
+        return Optional.of(
+                oldServices.stream().anyMatch(Writers.of(world)::isWriter) ? Timing.WRITER_STOP : Timing.TASK_STOP);
+    }
+
+    /** Returns whether the node may run tasks that the leader does not list, and its agent has not ruled that out yet. */
+    private static boolean mayHaveUnknownTasks(SwarmNode node, Workload workload, World world) {
+        boolean hasReported = NodeFacts.runningServices(node, world).isPresent();
+        if (!node.isDrained()) {
+            return !hasReported && workload.tasks().stream().noneMatch(task -> task.isOn(node.id()));
+        }
+        // An agent lists all its tasks only after it has noticed that its old leader is gone, and not while Docker
+        // hangs.
+        boolean followsOldLeader = NodeFacts.currentReport(node, world)
+                .filter(report -> report.containers().runningServices().isEmpty())
+                .filter(report ->
+                        !report.swarm().leaderId().equals(world.docker().lastLeaderId()))
+                .isPresent();
+        boolean hasJustStarted = world.transientState().startedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now());
+        return followsOldLeader || (!hasReported && hasJustStarted);
+    }
+
+    /**
+     * Drains a paused node on which a global service with local data has missed an update. Swarm's rolling update skips
+     * paused nodes. When the node becomes active, Swarm starts the new task and stops the outdated one at the same time
+     * ({@code reconcileOneNode} in SwarmKit's global orchestrator), so the outdated task must be stopped first.
+     */
+    static Optional<Hold> findForOutdatedTask(SwarmNode node, World world) {
+        List<String> taskIds = findPausedGlobalWriters(node, world);
+        if (taskIds.isEmpty()) {
+            return Optional.empty();
+        }
+        Set<String> upToDate =
+                world.successfulResult(new Query.ListUpToDateTasks(node.id())).orElse(null);
+        if (upToDate == null) {
+            return Optional.of(PAUSE.until(NodeFacts.unchangedSince(node, world).plus(Timing.WRITER_STOP)));
+        }
+        return Optional.of(Hold.drain(HoldReason.OLD_TASKS_RUN)).filter(_ -> !upToDate.containsAll(taskIds));
+    }
+
+    /** Returns the ids of the tasks that an update could have skipped because Holdfast has paused their node. */
+    static List<String> findPausedGlobalWriters(SwarmNode node, World world) {
+        Workload workload = world.workload().orElse(null);
+        if (workload == null || !node.isPausedByHoldfast() || !node.isActive()) {
+            return List.of();
+        }
+        Set<String> serviceIds = workload.services().stream()
+                .filter(service -> service.mode() instanceof SwarmService.Mode.Global)
+                // With start-first, the operator has chosen the overlap.
+                .filter(service -> !service.template().startFirst())
+                .map(SwarmService::id)
+                .filter(Writers.of(world)::isWriter)
+                .collect(Collectors.toSet());
+        return NodeFacts.keptTasks(node, workload)
+                .filter(task -> serviceIds.contains(task.serviceId()))
+                .map(SwarmTask::id)
+                .toList();
+    }
+}

@@ -1,0 +1,48 @@
+package dev.holdfast.swarm.core.recovery;
+
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.reason.HoldReason;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.util.Optional;
+
+/**
+ * Holds nodes during the {@link Recovery} that follows this host's force, until Docker has restarted.
+ *
+ * <ul>
+ *   <li>This node is drained, so that no task starts only to be stopped again by the restart.
+ *   <li>The lost nodes are drained, so that the restarted leader replaces their tasks at once instead of after 30 s.
+ *   <li>The surviving nodes with {@link Writers} are paused, because nobody could pause them during the restart.
+ * </ul>
+ */
+final class RecoveryHold {
+
+    private RecoveryHold() {}
+
+    static Optional<Hold> find(SwarmNode node, World world) {
+        Recovery recovery = Recovery.of(world).orElse(null);
+        if (recovery == null) {
+            return Optional.empty();
+        }
+        // Only this query shows whether Docker has already restarted, in which case the recovery needs fewer holds.
+        boolean knowsDaemon = world.successfulResult(new Query.InspectDaemon()).isPresent();
+        if (knowsDaemon && recovery.needsDrain(node)) {
+            return Optional.of(Hold.drain(HoldReason.RECOVERING));
+        }
+        if (knowsDaemon && recovery.needsPause(node)) {
+            return Optional.of(Hold.pause(HoldReason.RECOVERING));
+        }
+        return findUntilRestart(node, recovery, world)
+                .map(hold -> hold.until(NodeFacts.unchangedSince(node, world).plus(Timing.STEP)));
+    }
+
+    /** Keeps this node and the survivors cordoned. A lost node is activated as soon as it is safely back. */
+    private static Optional<Hold> findUntilRestart(SwarmNode node, Recovery recovery, World world) {
+        if (world.isOwnNode(node.id())) {
+            return Optional.of(Hold.drain(HoldReason.RECOVERING))
+                    .filter(_ -> node.isDrainedByHoldfast() && recovery.phase() != Recovery.Phase.ACTIVATE);
+        }
+        return Optional.of(Hold.pause(HoldReason.RECOVERING))
+                .filter(_ -> node.isPausedByHoldfast() && Recovery.isInProgress(world));
+    }
+}

@@ -1,0 +1,108 @@
+package dev.holdfast.swarm.core.recovery;
+
+import dev.holdfast.swarm.core.cluster.Gossip;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.reason.HoldReason;
+import dev.holdfast.swarm.core.world.World;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Holds a node that is cut off from the overlay networks until its agent has restarted Docker. {@link RejoinGossipRule}
+ * is the node's side. The two sides communicate only through their {@linkplain AgentReport.Healing reports}:
+ *
+ * <ol>
+ *   <li>The node's agent sets {@code needsRestart}, and the node is drained. A cordoned node without tasks skips this
+ *       step, and simply stays cordoned if it is missing from the gossip, because nobody could reach a task there.
+ *   <li>Once the node's old tasks have ended, the manager lists the node in {@code clearedForRestart}.
+ *   <li>The agent restarts Docker, and the hold ends when the node is back in the gossip.
+ * </ol>
+ *
+ * <p>A restart does not help if no service uses an overlay network, or if a firewall blocks the node's gossip port.
+ */
+final class RestartHold {
+
+    private RestartHold() {}
+
+    static Optional<Hold> find(SwarmNode node, World world) {
+        Hold hold;
+        if (asksForDrain(node, world) && (node.isDrainedByHoldfast() || restartWouldHelp(node, world))) {
+            hold = Hold.drain(HoldReason.RESTART_NEEDED);
+        } else if (isIdleOutsideGossip(node, world) && (isRestarting(node, world) || mayRestart(node, world))) {
+            hold = Hold.pause(HoldReason.RESTART_NEEDED);
+        } else {
+            return Optional.empty();
+        }
+        return Optional.of(
+                node.isCordoned() && node.isReady()
+                        ? hold.until(NodeFacts.unchangedSince(node, world).plus(Timing.STEP))
+                        : hold);
+    }
+
+    /** Returns whether the node is under this hold, and a restart of its Docker would not stop any task. */
+    static boolean isCleared(SwarmNode node, World world) {
+        List<Hold> holds = NodeHolds.of(node, world);
+        return holds.stream().anyMatch(hold -> hold.reason() == HoldReason.RESTART_NEEDED && hold.isInEffectOn(node))
+                // A node that is not ready has no hold for its old tasks. It could not report their end anyway.
+                && holds.stream().noneMatch(hold -> hold.reason() == HoldReason.OLD_TASKS_RUN)
+                && world.workload().isPresent()
+                && NodeFacts.dockerResponds(node, world);
+    }
+
+    /** Returns whether the hold depends on the state of the node's gossip port. */
+    static boolean needsProbe(SwarmNode node, World world) {
+        return !world.isOwnNode(node.id()) && (asksForDrain(node, world) || isIdleOutsideGossip(node, world));
+    }
+
+    private static boolean asksForDrain(SwarmNode node, World world) {
+        if (world.isOwnNode(node.id())) {
+            // Another manager has served this agent's request, and this one must not undo that.
+            return node.isDrainedByHoldfast() && RejoinGossipRule.needsDrain(world);
+        }
+        // An agent can claim any node id, so it may ask only for the node at its own address.
+        return NodeFacts.currentReport(node, world)
+                .filter(report -> report.healing().needsRestart()
+                        && report.healing().policy().repairsAutomatically())
+                .filter(report -> world.peers().isAt(report.agent(), node.hostAddress()))
+                .isPresent();
+    }
+
+    private static boolean restartWouldHelp(SwarmNode node, World world) {
+        return world.workload().filter(Workload::usesOverlay).isPresent() && NodeFacts.dockerResponds(node, world);
+    }
+
+    /** Only the leader's view counts if its agent runs, because a follower may be the one that is cut off. */
+    private static boolean isIdleOutsideGossip(SwarmNode node, World world) {
+        return node.isCordoned()
+                && node.isReady()
+                && !world.isOwnNode(node.id())
+                && !NodeFacts.hearsLeadersAgent(world)
+                && world.gossip().membershipOf(node) == Gossip.Membership.MISSING
+                && world.workload()
+                        .filter(Workload::usesOverlay)
+                        .filter(workload ->
+                                NodeFacts.keptTasks(node, workload).findAny().isEmpty())
+                        .isPresent();
+    }
+
+    /** The agent's last report counts however old it is, because an agent in a container is away during the restart. */
+    private static boolean isRestarting(SwarmNode node, World world) {
+        return NodeFacts.agent(node, world)
+                .flatMap(agent -> agent.report().healing().intent())
+                .equals(Optional.of(Action.RESTART_DOCKER));
+    }
+
+    /** Returns whether the node has an agent that is allowed to restart Docker, and its gossip port may be open. */
+    private static boolean mayRestart(SwarmNode node, World world) {
+        boolean portIsBlocked = NodeFacts.gossipProbe(node, world)
+                .flatMap(world.queryResults()::get)
+                .filter(result -> !result.value() && result.wasUnchangedFor(Timing.GOSSIP_START))
+                .isPresent();
+        return !portIsBlocked
+                && NodeFacts.currentReport(node, world)
+                        .filter(report -> report.healing().policy().repairsAutomatically())
+                        .isPresent();
+    }
+}
