@@ -60,7 +60,9 @@ public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, T
                             same.test(SwarmNode::isHealthy) ? healthSince(node) : now,
                             same.test(SwarmNode::membership) ? membershipSince(node) : now,
                             same.test(SwarmNode::state) ? stateSince(node) : now,
-                            same.test(SwarmNode::availability) && same.test(SwarmNode::isCordoned)
+                            same.test(SwarmNode::availability)
+                                            && same.test(SwarmNode::isCordoned)
+                                            && same.test(SwarmNode::isDrainedByHoldfast)
                                     ? since(node, NodeTimer::availabilitySince)
                                     : now));
         }

@@ -256,6 +256,23 @@ class NodeReturnTest {
     }
 
     @Test
+    void waitsForTheOutdatedTaskToStopIfTheDrainFollowsALongPause() {
+        host.tasks.set(1, oldTask().slot(0).build());
+        deploy(database().replicas(ServiceBuilder.GLOBAL));
+        host.outdatedTasks = Set.of("old");
+        // A job delays the drain until the pause is older than the timeout for old tasks.
+        host.tasks.add(new TaskBuilder("run", "job").nodeId("m4").build());
+        host.otherServices = List.of(
+                host.otherServices.getFirst(),
+                new ServiceBuilder("job").withRestartPolicyNone().build());
+        host.runSeconds(20);
+        comeBack().runSeconds(600).tasks.removeLast();
+
+        assertThat(host.runSeconds(200).actionLog()).isEqualTo("drain host4");
+        assertThat(host.runSeconds(900).actionLog()).isEqualTo("drain host4; activate host4");
+    }
+
+    @Test
     void keepsNodePausedIfTheDrainForAnOutdatedTaskWouldEndAJob() {
         host.tasks.add(new TaskBuilder("run", "job").nodeId("m4").build());
         host.otherServices = List.of(
