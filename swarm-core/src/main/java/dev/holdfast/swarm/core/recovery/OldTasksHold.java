@@ -35,6 +35,18 @@ final class OldTasksHold {
         if (!node.isCordoned()) {
             return Optional.of(PAUSE).filter(_ -> runsEvictedWriter(node, workload, world));
         }
+        return findForStoppingTasks(node, workload, world);
+    }
+
+    /** Returns whether a cordoned node, or one that an operator has drained, should still wait for its old tasks. */
+    static boolean awaitsStoppingTasks(SwarmNode node, Workload workload, World world) {
+        return findForStoppingTasks(node, workload, world)
+                .filter(hold -> !hold.isExpired(world.now()))
+                .isPresent();
+    }
+
+    private static Optional<Hold> findForStoppingTasks(SwarmNode node, Workload workload, World world) {
+        // A node that is not ready could not report the end of its tasks.
         return findTimeout(node, workload, world)
                 .filter(_ -> node.isReady())
                 .map(timeout ->

@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.HoldReason;
 import dev.holdfast.swarm.core.world.World;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -43,11 +42,12 @@ final class RestartHold {
 
     /** Returns whether the node is under this hold, and a restart of its Docker would not stop any task. */
     static boolean isCleared(SwarmNode node, World world) {
-        List<Hold> holds = NodeHolds.of(node, world);
-        return holds.stream().anyMatch(hold -> hold.reason() == HoldReason.RESTART_NEEDED && hold.isInEffectOn(node))
-                // A node that is not ready has no hold for its old tasks. It could not report their end anyway.
-                && holds.stream().noneMatch(hold -> hold.reason() == HoldReason.OLD_TASKS_RUN)
-                && world.workload().isPresent()
+        return find(node, world)
+                        .filter(hold -> !hold.isExpired(world.now()) && hold.isInEffectOn(node))
+                        .isPresent()
+                && world.workload()
+                        .filter(workload -> !OldTasksHold.awaitsStoppingTasks(node, workload, world))
+                        .isPresent()
                 && NodeFacts.dockerResponds(node, world);
     }
 

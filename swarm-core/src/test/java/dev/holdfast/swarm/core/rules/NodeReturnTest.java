@@ -497,6 +497,37 @@ class NodeReturnTest {
                 .isEqualTo(actions.isEmpty() ? "" : actions + "; activate host4");
     }
 
+    /** Makes the agent of a worker report its running services, and ask for a drain to restart Docker. */
+    private RecoveryFixture workerAsksForDrain(String... runningServices) {
+        var containers = new AgentReport.Containers(Optional.of(Set.of(runningServices)), Optional.empty(), Set.of());
+        return asksForDrain(WorldBuilder.report(4, SwarmState.WORKER), containers);
+    }
+
+    private RecoveryFixture asksForDrain(AgentReport agent, AgentReport.Containers containers) {
+        host.reachableNodes = Set.of("m2", "m3", "m4");
+        var asks = new AgentReport.Healing(
+                HealMode.GUARDED,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                ForceReport.EMPTY,
+                Set.of(),
+                /* needsRestart= */ true);
+        host.builder.receiveReports(
+                new AgentReport(agent.agent(), false, agent.swarm(), containers, asks, agent.serving()));
+        return host;
+    }
+
+    @Test
+    void clearsNodeThatAnOperatorHasDrainedOnlyOnceItsTasksHaveEnded() {
+        host.putNode(new NodeBuilder(4).availability(Availability.DRAIN).build());
+
+        assertThat(nodesToldToRestart(workerAsksForDrain("db").runSeconds(60))).isEmpty();
+        endOldTask();
+        assertThat(nodesToldToRestart(workerAsksForDrain().runSeconds(20))).containsExactly("m4");
+        assertThat(host.actionLog()).isEmpty();
+    }
+
     @Test
     void restartsAgainAfterANewForce() {
         host.gossipPeers = Set.of("10.0.0.1");
