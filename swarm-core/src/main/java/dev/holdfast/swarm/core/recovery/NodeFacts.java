@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
-import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -11,9 +10,7 @@ import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /** Looks up what a manager knows about a node from the Swarm, from the node's agent and from probes. */
@@ -48,18 +45,6 @@ final class NodeFacts {
         return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .filter(report -> report.isFromNode(node.id()))
                 .findFirst();
-    }
-
-    /** Returns the ids of the services with a container on the node, at least of those with data, if its agent lists them. */
-    static Optional<Set<String>> runningServices(SwarmNode node, World world) {
-        if (world.isOwnNode(node.id())) {
-            return world.successfulResult(new Query.ListTaskContainers()).map(TaskContainer::serviceIds);
-        }
-        return currentReport(node, world)
-                .map(AgentReport::containers)
-                .flatMap(containers -> containers
-                        .runningServices()
-                        .or(() -> containers.dataLocations().map(Map::keySet)));
     }
 
     /** Returns the query that probes the node's Docker, if the node has an address. */

@@ -63,8 +63,7 @@ final class OldTasksHold {
         return workload.tasks().stream()
                 .filter(task -> task.isEvicted() && task.isOn(node.id()) && task.hasFailedSince(earliest))
                 .map(SwarmTask::serviceId)
-                .filter(id ->
-                        NodeFacts.runningServices(node, world).orElse(Set.of()).contains(id))
+                .filter(id -> world.runningServicesOn(node).orElse(Set.of()).contains(id))
                 // If the service already has a new task on the node, the container may belong to that one.
                 .filter(id -> workload.tasks().stream()
                         .noneMatch(task -> task.serviceId().equals(id) && task.isOn(node.id()) && task.mayRun()))
@@ -73,7 +72,7 @@ final class OldTasksHold {
 
     /** Returns how long to wait at most for the old tasks of a cordoned node, or empty if it has none. */
     private static Optional<Duration> findTimeout(SwarmNode node, Workload workload, World world) {
-        Optional<Set<String>> reported = NodeFacts.runningServices(node, world);
+        Optional<Set<String>> reported = world.runningServicesOn(node);
         // Only the node's agent knows the tasks of an overruled leader, and those that Swarm has forgotten after a day.
         Set<String> oldServices = new HashSet<>(reported.orElse(Set.of()));
         NodeFacts.keptTasks(node, workload).map(SwarmTask::serviceId).forEach(oldServices::remove);
@@ -91,7 +90,7 @@ final class OldTasksHold {
 
     /** Returns whether the node may run tasks that the leader does not list, and its agent has not ruled that out yet. */
     private static boolean mayHaveUnknownTasks(SwarmNode node, Workload workload, World world) {
-        boolean hasReported = NodeFacts.runningServices(node, world).isPresent();
+        boolean hasReported = world.runningServicesOn(node).isPresent();
         if (!node.isDrained()) {
             return !hasReported && workload.tasks().stream().noneMatch(task -> task.isOn(node.id()));
         }

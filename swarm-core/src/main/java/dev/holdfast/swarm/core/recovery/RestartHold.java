@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.HoldReason;
+import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
@@ -34,10 +35,16 @@ final class RestartHold {
         } else {
             return Optional.empty();
         }
-        return Optional.of(
-                node.isCordoned() && node.isReady()
-                        ? hold.until(NodeFacts.unchangedSince(node, world).plus(Timing.STEP))
-                        : hold);
+        return Optional.of(node.isCordoned() && node.isReady() ? hold.until(deadline(node, world)) : hold);
+    }
+
+    /** The time for the restart begins when the node's old tasks have ended, or are no longer waited for. */
+    private static Timestamp deadline(SwarmNode node, World world) {
+        Timestamp heldSince = NodeFacts.unchangedSince(node, world);
+        Timestamp lastContainer = world.transientState().seenWithContainers().getOrDefault(node.id(), heldSince);
+        Timestamp endOfWait = heldSince.plus(Timing.WRITER_STOP);
+        return Timestamp.later(heldSince, lastContainer.isBefore(endOfWait) ? lastContainer : endOfWait)
+                .plus(Timing.STEP);
     }
 
     /** Returns whether the node is under this hold, and a restart of its Docker would not stop any task. */

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.Gossip;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timed;
@@ -8,6 +9,7 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -30,6 +32,7 @@ import java.util.stream.Collectors;
  *     under way
  * @param droppedFromGossip whether this daemon had {@linkplain Gossip#hasDroppedItself dropped itself} when it last
  *     listed any gossip peer
+ * @param seenWithContainers by the id of a cordoned node, when its agent last listed a task's container
  */
 public record TransientState(
         Timestamp startedAt,
@@ -45,7 +48,8 @@ public record TransientState(
         StableSince stableSince,
         PartitionDetector partition,
         Map<String, Timestamp> seenInGossip,
-        boolean droppedFromGossip) {
+        boolean droppedFromGossip,
+        Map<String, Timestamp> seenWithContainers) {
 
     static TransientState initial(Timestamp now, PersistentState persistentState) {
         return new TransientState(
@@ -62,7 +66,8 @@ public record TransientState(
                 StableSince.initial(now),
                 PartitionDetector.restore(persistentState.partition(), now),
                 Map.of(),
-                /* droppedFromGossip= */ false);
+                /* droppedFromGossip= */ false,
+                Map.of());
     }
 
     /** Returns since when a rule has been proposing the action, or {@code now} if the proposal is new. */
@@ -78,6 +83,7 @@ public record TransientState(
     TransientState update(Observation observation, World world) {
         boolean listsGossip =
                 observation.asResultOf(new Query.ListGossipPeers()).isPresent();
+        boolean listsServices = observation.asResultOf(new Query.ListServices()).isPresent();
         return new TransientState(
                 startedAt,
                 leaderWait.update(observation, world),
@@ -92,7 +98,8 @@ public record TransientState(
                 stableSince.update(observation, world),
                 partition.update(observation, world),
                 listsGossip ? updateGossip(world) : seenInGossip,
-                listsGossip ? isStillDropped(world.gossip()) : droppedFromGossip);
+                listsGossip ? isStillDropped(world.gossip()) : droppedFromGossip,
+                listsServices ? updateContainers(world) : seenWithContainers);
     }
 
     /** A daemon that has dropped itself lists no peer at all once it has lost the other nodes too. */
@@ -119,6 +126,15 @@ public record TransientState(
         }
         return round.refusals().stream()
                 .collect(Collectors.toMap(reason -> reason, reason -> refusals.getOrDefault(reason, now)));
+    }
+
+    private Map<String, Timestamp> updateContainers(World world) {
+        Map<String, Timestamp> seen = new HashMap<>(seenWithContainers);
+        world.nodes().stream()
+                .filter(SwarmNode::isCordoned)
+                .filter(node -> !world.runningServicesOn(node).orElse(Set.of()).isEmpty())
+                .forEach(node -> seen.put(node.id(), world.now()));
+        return seen;
     }
 
     private Map<String, Timestamp> updateGossip(World world) {

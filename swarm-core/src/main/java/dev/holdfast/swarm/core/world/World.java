@@ -166,6 +166,20 @@ public record World(
         return successfulResult(new Query.ListTaskContainers()).orElse(List.of());
     }
 
+    /** Returns the ids of the services with a container on the node, at least of those with data, if its agent lists them. */
+    public Optional<Set<String>> runningServicesOn(SwarmNode node) {
+        if (isOwnNode(node.id())) {
+            return successfulResult(new Query.ListTaskContainers()).map(TaskContainer::serviceIds);
+        }
+        return peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .filter(report -> report.isFromNode(node.id()))
+                .findFirst()
+                .map(AgentReport::containers)
+                .flatMap(containers -> containers
+                        .runningServices()
+                        .or(() -> containers.dataLocations().map(Map::keySet)));
+    }
+
     /** Returns the latest result of {@link Query.FindSharedVolumes}. */
     public Map<SharedVolume, Instant> sharedVolumes() {
         return result(new Query.FindSharedVolumes()).orElse(Map.of());

@@ -529,6 +529,22 @@ class NodeReturnTest {
     }
 
     @Test
+    void leavesTimeForTheRestartAfterAWriterHasStoppedSlowly() {
+        host.putNode(new NodeBuilder(4).build());
+        assertThat(nodesToldToRestart(workerAsksForDrain("db").runSeconds(200))).isEmpty();
+
+        host.tasks.add(new TaskBuilder("next", "db")
+                .nodeId(null)
+                .state(TaskState.PENDING)
+                .updatedAt(host.now())
+                .build());
+        endOldTask();
+        assertThat(workerAsksForDrain().runSeconds(80).actionLog()).isEqualTo("drain host4");
+        assertThat(nodesToldToRestart(host)).containsExactly("m4");
+        assertThat(host.runSeconds(15).actionLog()).startsWith("drain host4; activate host4");
+    }
+
+    @Test
     void restartsAgainAfterANewForce() {
         host.gossipPeers = Set.of("10.0.0.1");
         ManagerReportBuilder manager = new ManagerReportBuilder(2).leader("m1").clearsForRestart("m1");
