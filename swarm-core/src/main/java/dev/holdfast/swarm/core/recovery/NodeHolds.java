@@ -53,7 +53,11 @@ public final class NodeHolds {
     public static List<PollRequest> pollRequests(World world) {
         List<PollRequest> requests = new ArrayList<>(pollRequestsForActivation(world));
         for (SwarmNode node : world.nodes()) {
-            if (NodeDownHold.needsProbe(node, world) || RestartHold.needsProbe(node, world)) {
+            boolean mayNeedRestart = RestartHold.needsProbe(node, world);
+            if (mayNeedRestart) {
+                requests.add(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_FAST));
+            }
+            if (mayNeedRestart || NodeDownHold.needsProbe(node, world)) {
                 NodeFacts.gossipProbe(node, world)
                         .ifPresent(probe -> requests.add(new PollRequest(probe, Timing.POLL_FAST)));
             }

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -148,6 +149,16 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
             return Phase.RESTART;
         }
         return isDrained() ? Phase.ACTIVATE : Phase.DONE;
+    }
+
+    /**
+     * Returns whether this host's restart of Docker is still ahead. It may never happen if other managers are back and
+     * need this node's vote, because the gate then refuses it.
+     */
+    boolean willRestartSoon() {
+        boolean wouldCostQuorum = world.managers().size() > 1
+                && Quorum.ofReachable(world.managers()).spareVotes() < 1;
+        return isRestartUnderWay() || (isRestartNeededAndPossible() && !wouldCostQuorum);
     }
 
     /** Returns whether Holdfast has drained this node. */

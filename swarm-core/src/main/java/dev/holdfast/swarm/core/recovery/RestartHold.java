@@ -28,7 +28,7 @@ final class RestartHold {
 
     static Optional<Hold> find(SwarmNode node, World world) {
         Hold hold;
-        if (asksForDrain(node, world) && (node.isDrainedByHoldfast() || restartWouldHelp(node, world))) {
+        if (asksForDrain(node, world) && (node.isDrainedByHoldfast() || acceptsRequest(node, world))) {
             hold = Hold.drain(HoldReason.RESTART_NEEDED);
         } else if (isIdleOutsideGossip(node, world) && (isRestarting(node, world) || mayRestart(node, world))) {
             hold = Hold.pause(HoldReason.RESTART_NEEDED);
@@ -58,7 +58,7 @@ final class RestartHold {
                 && NodeFacts.dockerResponds(node, world);
     }
 
-    /** Returns whether the hold depends on the state of the node's gossip port. */
+    /** Returns whether the hold depends on the gossip's members and on the state of the node's gossip port. */
     static boolean needsProbe(SwarmNode node, World world) {
         return !world.isOwnNode(node.id()) && (asksForDrain(node, world) || isIdleOutsideGossip(node, world));
     }
@@ -76,8 +76,21 @@ final class RestartHold {
                 .isPresent();
     }
 
+    private static boolean acceptsRequest(SwarmNode node, World world) {
+        // Each manager counts only its own drains, so the limit holds only if the followers leave them to the leader.
+        boolean isLeftToLeader = NodeFacts.hearsLeadersAgent(world)
+                && !world.docker().lastLeaderId().equals(Optional.of(node.id()));
+        // This manager's own restart replaces its gossip, so a node that restarted earlier could be cut off again.
+        boolean restartsFirst =
+                Recovery.of(world).filter(Recovery::willRestartSoon).isPresent();
+        return !isLeftToLeader && !restartsFirst && restartWouldHelp(node, world);
+    }
+
+    /** A worker's request cannot be confirmed, because only the worker can tell that it has dropped itself. */
     private static boolean restartWouldHelp(SwarmNode node, World world) {
-        return world.workload().filter(Workload::usesOverlay).isPresent() && NodeFacts.dockerResponds(node, world);
+        return (!node.isManagerByRole() || world.gossip().membershipOf(node) == Gossip.Membership.MISSING)
+                && world.workload().filter(Workload::usesOverlay).isPresent()
+                && NodeFacts.dockerResponds(node, world);
     }
 
     /** Only the leader's view counts if its agent runs, because a follower may be the one that is cut off. */

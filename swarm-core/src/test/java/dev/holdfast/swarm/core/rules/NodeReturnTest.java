@@ -544,6 +544,37 @@ class NodeReturnTest {
         assertThat(host.runSeconds(15).actionLog()).startsWith("drain host4; activate host4");
     }
 
+    /** Makes host 2 the leader, and host 1 a follower. */
+    private RecoveryFixture followHost2() {
+        return host.putNode(NodeBuilder.manager(1)).putNode(NodeBuilder.leader(2));
+    }
+
+    @Test
+    void followerDrainsOnRequestOnlyIfTheLeaderHasNoAgent() {
+        followHost2().putNode(new NodeBuilder(4).build());
+        assertThat(workerAsksForDrain("db").runSeconds(60).actionLog()).isEmpty();
+
+        host.builder.stopReports("a2");
+        assertThat(host.runSeconds(10).actionLog()).isEqualTo("drain host4");
+    }
+
+    @Test
+    void followerDrainsTheLeaderOnRequest() {
+        followHost2().gossipPeers = Set.of("10.0.0.1", "10.0.0.3", "10.0.0.4");
+        asksForDrain(new ManagerReportBuilder(2).leader("m2").build(), AgentReport.Containers.EMPTY);
+
+        assertThat(host.runSeconds(30).actionLog()).isEqualTo("drain host2");
+    }
+
+    @Test
+    void drainsManagerOnRequestOnlyIfItIsMissingFromTheGossip() {
+        asksForDrain(new ManagerReportBuilder(2).leader("m1").build(), AgentReport.Containers.EMPTY);
+        assertThat(host.runSeconds(60).actionLog()).isEmpty();
+
+        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.3", "10.0.0.4");
+        assertThat(host.runSeconds(5).actionLog()).isEqualTo("drain host2");
+    }
+
     @Test
     void restartsAgainAfterANewForce() {
         host.gossipPeers = Set.of("10.0.0.1");

@@ -423,6 +423,28 @@ class RecoveryTest {
     }
 
     @Test
+    void restartsItsOwnDockerBeforeItDrainsAWorkerOnRequest() {
+        host.reachableNodes = Set.of("m4");
+        host.force().withNode(4, NodeState.READY);
+        // The restart waits for this container to stop.
+        host.builder.stub(
+                new Query.ListTaskContainers(), new ApiReply.Ok<>(List.of(RuleFixtures.localContainer("web", false))));
+        workerRequestsDrain();
+
+        assertThat(host.runSeconds(60).actionLog())
+                .startsWith("drain host1, host2, host3; snapshot; restart-docker; drain host4");
+    }
+
+    @Test
+    void drainsWorkerOnRequestIfItsOwnRestartWouldCostTheQuorum() {
+        host.reachableNodes = Set.of("m4");
+        host.force().withReachableManagers(2).withNode(4, NodeState.READY);
+        workerRequestsDrain();
+
+        assertThat(host.runSeconds(60).actionLog()).isEqualTo("drain host4");
+    }
+
+    @Test
     void givesUpAfterThreeDrainsForTheSameRestart() {
         recoverWithSurvivingWorker();
         workerRequestsDrain();
