@@ -58,10 +58,10 @@ public final class HoldRule implements Rule {
         if (changes.isEmpty()) {
             return findRefusal(holds, world).or(() -> findWait(holds, world)).orElseGet(Plan::nothingToDo);
         }
-        // A change that the gate would not admit must not hold up the others.
+        // A change that the gate would not admit, or only after a longer grace period, must not hold up the others.
         return changes.stream()
                 .filter(change -> !isBlocked(change, world))
-                .findFirst()
+                .min(Comparator.comparing(change -> gracePeriod(change, world)))
                 .orElse(changes.getFirst());
     }
 

@@ -316,6 +316,16 @@ class NodeReturnTest {
     }
 
     @Test
+    void activatesANodeWhileAnotherActivationWaitsForItsGracePeriod() {
+        followHost2().builder.stopReports("a2");
+        host.runSeconds(30).putNode(new NodeBuilder(5).drainedByHoldfast().build());
+        endOldTask().putNode(new NodeBuilder(4).pausedByHoldfast().build());
+
+        assertThat(host.runSeconds(10).actionLog()).isEqualTo("activate host4");
+        assertThat(host.runSeconds(100).actionLog()).isEqualTo("activate host4; activate host5");
+    }
+
+    @Test
     void activatesANodeInObserveModeWhileAnotherWouldBePaused() {
         host.switchToObserveMode()
                 .putNode(new NodeBuilder(5).drainedByHoldfast().build());
