@@ -82,17 +82,12 @@ public final class HoldRule implements Rule {
                 ? new Operation.Drain(ids, findStoppedTasks(reason, nodes, world))
                 : new Operation.Pause(ids);
         String names = Excerpt.join(", ", nodes.stream().map(SwarmNode::name).toList());
-        return Optional.of(new Plan.Act(operation, reason.reason(), requiredPolicy(reason, availability), names));
+        return Optional.of(new Plan.Act(operation, reason.reason(), requiredPolicy(reason), names));
     }
 
-    /** A recovery that has begun must finish under any policy, and so must a pause that can only end through a drain. */
-    private static RequiredPolicy requiredPolicy(HoldReason reason, Availability availability) {
-        return switch (reason) {
-            case RECOVERING -> RequiredPolicy.ANY;
-            case OLD_TASKS_RUN ->
-                availability == Availability.DRAIN ? RequiredPolicy.ANY : RequiredPolicy.AT_LEAST_MANUAL;
-            case NODE_MAY_BE_DOWN, RESTART_NEEDED -> RequiredPolicy.AT_LEAST_MANUAL;
-        };
+    /** A recovery that has begun must finish under any policy. */
+    private static RequiredPolicy requiredPolicy(HoldReason reason) {
+        return reason == HoldReason.RECOVERING ? RequiredPolicy.ANY : RequiredPolicy.AT_LEAST_MANUAL;
     }
 
     /** Returns the ids of the tasks that a drain stops, so that their services can be started again afterwards. */
@@ -123,6 +118,10 @@ public final class HoldRule implements Rule {
         }
         if (!node.isActive()) {
             return Optional.of("an operator has paused the node, so it would start no new task");
+        }
+        // The gate would also stop this drain, but would not tell the operator how to end the pause.
+        if (hold.reason() == HoldReason.OLD_TASKS_RUN && !world.policy().repairsAutomatically()) {
+            return Optional.of("the policy " + world.policy().label() + " does not allow it to stop tasks");
         }
         if (hold.reason() == HoldReason.RESTART_NEEDED
                 && Recovery.countDrainsForRestart(node, world) >= Recovery.MAX_ATTEMPTS) {

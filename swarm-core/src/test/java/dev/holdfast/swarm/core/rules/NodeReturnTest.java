@@ -290,6 +290,21 @@ class NodeReturnTest {
     }
 
     @Test
+    void leavesTheDrainForAnOutdatedTaskToTheOperatorInObserveMode() {
+        host.tasks.set(1, oldTask().slot(0).build());
+        deploy(database().replicas(ServiceBuilder.GLOBAL));
+        updateDuringPause();
+
+        assertThat(host.switchToObserveMode().runSeconds(600).actionLog()).isEqualTo("pause host4");
+        assertThat(findings(FindingCode.REPAIR_REFUSED)).hasSize(1);
+        assertThat(host.builder.plan(Rules.HOLD).explanation())
+                .isEqualTo(
+                        "a node needs to be drained, but Holdfast cannot do that safely (the policy observe does not allow it to stop tasks;"
+                                + " host4 stays paused until you run docker stop there on the container of the global service that was updated during the pause)");
+        assertThat(endOldTask().runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
+    }
+
+    @Test
     void journalsTheReasonOfEachHoldAndGivesItADeadlineOnceTheNodeIsBack() {
         giveUp();
         assertThat(host.executed).map(Plan.Act::reason).containsExactly(Reason.NODE_MAY_BE_DOWN);
