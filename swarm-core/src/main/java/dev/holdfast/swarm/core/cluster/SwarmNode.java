@@ -90,11 +90,6 @@ public record SwarmNode(
         return availability == Availability.ACTIVE;
     }
 
-    /** Returns whether the node keeps its tasks but accepts no new ones. */
-    public boolean isPaused() {
-        return availability == Availability.PAUSE;
-    }
-
     /**
      * Returns the host of the Raft endpoint, or else {@link #address}. The endpoint is preferred because the leader
      * may list its own address as 0.0.0.0.
