@@ -2,6 +2,7 @@ package dev.holdfast.agent.cluster;
 
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.peer.ClusterSecret;
@@ -12,6 +13,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@code holdfast set} and {@code holdfast get}. The healing policy, the witnesses and the alert URL
@@ -19,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * This class combines both sources into {@link EffectiveSettings} and passes each change on. It is thread-safe.
  */
 public final class ClusterSettings {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterSettings.class);
     private static final int FINGERPRINT_LENGTH = 6;
     private final Membership membership;
     private final PeerChannelWiring peers;
@@ -46,8 +50,27 @@ public final class ClusterSettings {
     /** Applies a new configuration file, at startup and at each reload. */
     public synchronized void apply(HoldfastConfig next) {
         config = next;
+        Optional<String> earlierWarning = Optional.ofNullable(applied).flatMap(ClusterSettings::findPolicyWarning);
         applied = EffectiveSettings.of(next, memberList());
+        Optional<String> warning = findPolicyWarning(applied);
+        if (!warning.equals(earlierWarning)) {
+            warning.ifPresent(LOG::warn);
+        }
         listener.accept(applied);
+    }
+
+    /** Returns a warning if this host's initial policy is not the one in effect. */
+    static Optional<String> findPolicyWarning(EffectiveSettings settings) {
+        String effective = settings.value(SettingKey.POLICY);
+        return settings.local()
+                .initialPolicy()
+                .filter(initial -> !initial.label().equals(effective))
+                .map(initial -> "The policy in effect is " + effective + ", not this host's initial policy "
+                        + initial.label() + " (swarm.heal.initial-policy or HOLDFAST_POLICY). "
+                        + (settings.local().overridden().contains(SettingKey.POLICY)
+                                ? "This host's file overrides it with swarm.heal.policy."
+                                : HostCommands.adapt("To change it on all hosts, run: sudo holdfast set policy "
+                                        + initial.label())));
     }
 
     /** Notifies the listener if a change of the member list has changed the effective settings. */

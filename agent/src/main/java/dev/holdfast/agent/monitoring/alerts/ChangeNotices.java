@@ -60,8 +60,10 @@ public final class ChangeNotices {
                             .and(SECURITY_ADVICE));
         }
         changedSettings(change)
-                // A host that learns the URL with which the cluster began has seen no change.
+                // A host that learns the URL with which the cluster began has seen no change. An initial policy
+                // is a change, because it replaces the default on the hosts that are already running.
                 .filter(setting -> setting.generation() > 0
+                        || setting.key() == SettingKey.POLICY
                         || change.before().setting(setting.key()).isPresent())
                 .forEach(setting ->
                         notices.put("set/" + setting.key().label() + "/" + setting.generation(), describe(setting)));
