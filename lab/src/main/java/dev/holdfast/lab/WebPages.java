@@ -13,7 +13,7 @@ public final class WebPages {
     /** The name of the host. */
     public static final String NAME = "/";
     /** Add the name of a service: what the one that this name leads to says at {@link #NAME}. */
-    static final String ASK = "/cgi-bin/ask?";
+    public static final String ASK = "/cgi-bin/ask?";
     /** Add the name of a service: the same of all who have the name, a line each; {@link #SILENT} stands for who says nothing. */
     static final String ASK_ALL = "/cgi-bin/ask-all?";
 
@@ -44,7 +44,12 @@ public final class WebPages {
 
     /** The same from whichever host has the address. */
     public static String read(Host from, String ip, String path) {
-        InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral(ip), 80);
+        return read(from, ip, 80, path);
+    }
+
+    /** The same from another port. */
+    public static String read(Host from, String ip, int port, String path) {
+        InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral(ip), port);
         return from.call(() -> {
             try {
                 Http.Answer answer = Http.get(address, path, Duration.ofSeconds(5));

@@ -6,6 +6,7 @@ import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.SwarmCluster;
+import dev.holdfast.lab.WebPages;
 import dev.holdfast.lab.shop.FailoverTool;
 import dev.holdfast.lab.shop.Machines;
 import dev.holdfast.lab.shop.Shop;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
 /**
  * The shop as a stack, on three managers and a worker that are set up as the README says. PostgreSQL has a constraint
  * for h1, Redis runs on the worker h4, and a global collector has a volume on each host but h3, which has no data.
+ * Instead, h3 runs a standalone container that is attached to the stack's overlay network.
  */
 final class ChaosCluster {
 
@@ -32,6 +34,9 @@ final class ChaosCluster {
             Map.of("shop_web", 4, "shop_catalog", 1, "shop_redis", 1, "shop_postgres", 1, "shop_collector", 3);
 
     static final Set<String> WITH_VOLUME = Set.of("shop_redis", "shop_postgres", "shop_collector");
+
+    private static final String STANDALONE_HOST = "h3";
+    private static final int STANDALONE_PORT = 8080;
 
     private static final String VERSION = "version: \"3.8\"\n";
 
@@ -59,34 +64,42 @@ final class ChaosCluster {
               redis:
                 <<: *common
                 command: [sh, -ec, $REDIS]
+                environment: { RELEASE: $REDIS_RELEASE }
                 volumes: ["redis:/data", %1$s]
               postgres:
                 <<: *common
                 command: [sh, -ec, $POSTGRES]
+                environment: { RELEASE: $RELEASE }
                 stop_signal: INT
                 volumes: [%1$s, "postgres:/data"]
                 deploy: { endpoint_mode: dnsrr, placement: { constraints: [node.hostname==h1] } }
               collector:
                 <<: *common
-                command: [sh, -c, "trap 'sleep 1; exit' TERM; sleep 100000 & wait"]
+                command: [sh, -c, "trap 'sleep 3; exit' TERM; sleep 100000 & wait"]
+                environment: { RELEASE: $RELEASE }
                 volumes: ["collector:/data"]
                 deploy: { endpoint_mode: dnsrr, mode: global, placement: { constraints: [node.hostname!=h3] } }
             volumes: { redis: { name: redis }, postgres: { name: postgres }, collector: {} }
+            networks: { default: { attachable: true } }
             """;
 
     /** A message and the time of its arrival. */
     record Delivery(Instant at, AlertReceiver.Message message) {}
 
     final SwarmCluster swarm;
+    final FailoverTool tool;
     final Machines machines;
     final Host client;
     final List<Delivery> messages = new CopyOnWriteArrayList<>();
 
     private int release;
+    private int redisRelease;
+    private boolean redisIsPinned = true;
     private Optional<String> catalogHost = Optional.empty();
 
     /** Deploys the shop, with Redis tied to its host by the stack file. The options are passed to {@code holdfast init}. */
     ChaosCluster(Lab lab, FailoverTool tool, String... initOptions) {
+        this.tool = tool;
         swarm = SwarmCluster.empty(lab, MANAGERS, HOSTS.subList(3, 4));
         client = lab.host("client");
         client.write("stack.yml", STACK.formatted(Shop.stackMounts()));
@@ -104,11 +117,27 @@ final class ChaosCluster {
                 Stream.concat(Stream.of("--alerts", AlertReceiver.URL), Stream.of(initOptions))
                         .toArray(String[]::new));
         Shop.awaitCatalog(swarm.engines(), Await.LIMIT);
+        startStandaloneContainer();
+    }
+
+    private void startStandaloneContainer() {
+        String command = "run --detach --name=standalone --restart=unless-stopped --stop-signal=KILL"
+                + " --network=shop_default --publish=%d:80 %s /bin/busybox httpd -f -p 80 -h /"
+                        .formatted(STANDALONE_PORT, Dockerd.IMAGE);
+        engine(STANDALONE_HOST).docker(command.split(" "));
+    }
+
+    /** Returns whether the standalone container answers the client, and reaches the catalog over the overlay network. */
+    boolean standaloneContainerWorks() {
+        String address = engine(STANDALONE_HOST).host().address();
+        return !WebPages.read(client, address, STANDALONE_PORT, WebPages.ASK + Shop.CATALOG)
+                .isEmpty();
     }
 
     /** Takes the constraint of Redis out of the stack file. */
     void untieRedis() {
         client.write("pins.yml", VERSION + "services: { redis: { deploy: { placement: { constraints: [] } } } }");
+        redisIsPinned = false;
         redeploy();
     }
 
@@ -125,12 +154,17 @@ final class ChaosCluster {
             return printed.contains("services:\n") ? printed.substring(printed.indexOf("services:\n")) : null;
         });
         client.write("pins.yml", VERSION + lines);
+        redisIsPinned = true;
         redeploy();
     }
 
-    /** Deploys a new release of the catalog, and returns whether Docker accepted the whole stack. */
+    /** Deploys a new release of the catalog and the stateful services, and returns whether Docker accepted all of it. */
     boolean deployNewRelease(Dockerd manager) {
         release++;
+        // Any update may move an unpinned service away from its volume, which Holdfast cannot prevent.
+        if (redisIsPinned) {
+            redisRelease = release;
+        }
         return deploy(manager);
     }
 
@@ -140,6 +174,7 @@ final class ChaosCluster {
 
     private boolean deploy(Dockerd manager) {
         List<String> command = new ArrayList<>(List.of("env", "IMAGE=" + Dockerd.IMAGE, "RELEASE=r" + release));
+        command.add("REDIS_RELEASE=r" + redisRelease);
         command.add("PLACE=" + catalogHost.map(host -> "node.hostname==" + host).orElse("node.platform.os==linux"));
         Shop.scripts().forEach((name, script) -> command.add(name + "=" + script));
         command.addAll(List.of("timeout", "30", "docker", "-H", manager.url(), "stack", "deploy"));
@@ -149,6 +184,16 @@ final class ChaosCluster {
 
     Dockerd engine(String host) {
         return swarm.engines().get(HOSTS.indexOf(host));
+    }
+
+    /** Returns the operations that the agents on these hosts have begun since the given time. */
+    List<JournalEntry> operationsSince(Instant since, List<String> hosts) {
+        return hosts.stream()
+                .map(name -> engine(name).host())
+                .map(host -> host.read("state/heal-journal.jsonl.1") + "\n" + host.read("state/heal-journal.jsonl"))
+                .flatMap(journal -> JournalEntry.parse(journal).stream())
+                .filter(entry -> entry.begun().isAfter(since))
+                .toList();
     }
 
     /** Adds a line to the client's {@code chaos.log}. */

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -53,7 +52,7 @@ public final class ChaosSoak implements Callable<Integer> {
     @CommandLine.Option(names = "--help", usageHelp = true, description = "this text")
     boolean help;
 
-    private final List<Judge.Verdict> verdicts = new ArrayList<>();
+    private final Summary summary = new Summary();
 
     private ChaosSoak() {}
 
@@ -75,21 +74,14 @@ public final class ChaosSoak implements Callable<Integer> {
             System.err.println("chaos: " + e.getMessage());
             return 2;
         }
-        while (verdicts.size() < episodes.size()) {
+        while (summary.episodes() < episodes.size()) {
             try (Lab lab = Lab.create("chaos")) {
                 lab.closeWithLab(() -> keepLogs(lab));
-                runUntilFailure(lab, episodes.subList(verdicts.size(), episodes.size()));
+                runUntilFailure(lab, episodes.subList(summary.episodes(), episodes.size()));
             }
         }
-        long well = verdicts.stream()
-                .filter(verdict -> verdict.complaints().isEmpty())
-                .count();
-        long harmful =
-                verdicts.stream().filter(verdict -> !verdict.harm().isEmpty()).count();
-        System.out.printf(
-                "%d of %d episodes ended well unaided, and %d harmed data. Logs: %s%n",
-                well, episodes.size(), harmful, logs);
-        return well == episodes.size() ? 0 : 1;
+        System.out.printf("%n%sLogs: %s%n", summary.format(), logs);
+        return summary.allPassed() ? 0 : 1;
     }
 
     private List<List<Step>> draw() {
@@ -103,29 +95,29 @@ public final class ChaosSoak implements Callable<Integer> {
     /** One cluster lives until an episode fails, because Docker's state carries faults from one episode into the next. */
     private void runUntilFailure(Lab lab, List<List<Step>> episodes) {
         ChaosCluster cluster = new ChaosCluster(lab, tool);
-        Judge judge = new Judge(cluster);
+        Checker checker = new Checker(cluster);
         if (unpinned || tool == FailoverTool.HOLDFAST) {
             cluster.untieRedis();
             if (!unpinned) {
                 cluster.pinAll();
             }
-            judge.awaitHealthy();
+            checker.awaitHealthy();
         }
         System.out.printf(
                 "A new cluster with Docker %s, in %s%n", cluster.engine("h1").version(), lab.folder());
-        Nemesis nemesis = new Nemesis(cluster, judge);
+        Nemesis nemesis = new Nemesis(cluster, checker);
         StringBuilder replay = new StringBuilder();
-        for (List<Step> episode : episodes) {
-            replay.append(" '").append(Step.format(episode)).append('\'');
-            cluster.note("episode " + (verdicts.size() + 1));
-            Instant begun = Instant.now();
-            Judge.Verdict verdict = judge.judge(begun, nemesis.run(episode));
-            verdicts.add(verdict);
+        for (List<Step> recipe : episodes) {
+            replay.append(" '").append(Step.format(recipe)).append('\'');
+            cluster.note("episode " + (summary.episodes() + 1));
+            Episode episode = nemesis.run(recipe);
+            Checker.Verdict verdict = checker.check(episode);
+            summary.add(episode, verdict, cluster.operationsSince(episode.begun(), ChaosCluster.HOSTS));
             System.out.printf(
                     "%-6s %2d: %s%n           %d s after the last step; out for%s%n",
                     verdict.complaints().isEmpty() ? "ok" : "FAILED",
-                    verdicts.size(),
-                    Step.format(episode),
+                    summary.episodes(),
+                    Step.format(recipe),
                     verdict.recovery().toSeconds(),
                     verdict.outages().entrySet().stream()
                             .map(outage -> " %d s (%s)"
@@ -138,7 +130,7 @@ public final class ChaosSoak implements Callable<Integer> {
                 System.out.println("To replay it, with the same options: ./dev soak chaos" + replay);
                 showFailedCluster(cluster);
                 if (hold) {
-                    System.out.println("Harm after the remedy: " + judge.findHarm(begun));
+                    System.out.println("Harm after the remedy: " + checker.findHarm(episode.begun()));
                 }
                 return;
             }

@@ -62,7 +62,10 @@ final class Generator {
         lost.remove(pick(lost));
         steps.add(new Step(Verb.CATALOG, pick(lost)));
         lost.forEach(host -> inject(pick(LOSSES), host));
-        steps.add(new Step(Verb.UNTIL, pick(List.of("force", "restart-docker", "activate"))));
+        steps.add(new Step(Verb.UNTIL, "force"));
+        if (chance(67)) {
+            steps.add(new Step(Verb.UNTIL, pick(List.of("restart-docker", "activate"))));
+        }
         interfere(random.nextInt(3));
         repairAll();
     }

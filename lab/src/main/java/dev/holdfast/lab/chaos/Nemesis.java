@@ -8,6 +8,7 @@ import dev.holdfast.lab.Link;
 import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.WebPages;
 import dev.holdfast.lab.chaos.Step.Verb;
+import dev.holdfast.lab.shop.FailoverTool;
 import dev.holdfast.lab.shop.Machines;
 import dev.holdfast.lab.shop.Shop;
 import java.time.Duration;
@@ -17,43 +18,52 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Carries out recipes. Unlike the {@link Judge}, it may read the agents' journals, to time its faults. */
+/** Carries out recipes. Unlike the {@link Checker}, it may read the agents' journals, to time its faults. */
 final class Nemesis {
 
-    /** A moment that does not come within this time is skipped: other faults may have ruled it out. */
+    /** How long to wait for an event that other faults may have ruled out. */
     private static final Duration UNTIL_LIMIT = Duration.ofMinutes(2);
+
+    /** {@code RestartSec} in holdfast.service. */
+    private static final Duration RESTART_DELAY = Duration.ofSeconds(1);
 
     private final ChaosCluster cluster;
     private final Machines machines;
-    private final Judge judge;
+    private final Checker checker;
 
     /** The steps that end the current faults, oldest fault first. */
     private final List<Step> repairs = new ArrayList<>();
 
-    private final Map<Dockerd, CompletableFuture<Void>> boots = new HashMap<>();
+    /** The boots and agent restarts that are under way. */
+    private final Map<Dockerd, CompletableFuture<Void>> starts = new HashMap<>();
 
-    /** What each journal held at the latest fault. */
-    private final Map<String, Set<String>> earlierEntries = new HashMap<>();
+    private final List<Duration> forceDelays = new ArrayList<>();
+    private final List<String> failures = new ArrayList<>();
 
-    Nemesis(ChaosCluster cluster, Judge judge) {
+    /** When the latest fault that needs a repair was injected. */
+    private Instant lastFault = Instant.now();
+
+    Nemesis(ChaosCluster cluster, Checker checker) {
         this.cluster = cluster;
         this.machines = cluster.machines;
-        this.judge = judge;
+        this.checker = checker;
     }
 
-    /** Runs the steps, repairs what they leave broken, and returns the time of the last step. */
-    Instant run(List<Step> recipe) {
+    /** Runs the steps, and repairs what they leave broken. */
+    Episode run(List<Step> recipe) {
+        Instant begun = Instant.now();
+        lastFault = begun;
+        forceDelays.clear();
+        failures.clear();
         recipe.forEach(this::perform);
         List.copyOf(repairs).reversed().forEach(this::perform);
-        Instant end = Instant.now();
-        boots.values().forEach(CompletableFuture::join);
-        return end;
+        Instant lastStep = Instant.now();
+        starts.values().forEach(CompletableFuture::join);
+        return new Episode(begun, lastStep, List.copyOf(forceDelays), List.copyOf(failures));
     }
 
     private void perform(Step step) {
@@ -71,23 +81,17 @@ final class Nemesis {
 
     private void perform(Verb verb, String host) {
         Dockerd engine = cluster.engine(host);
-        Optional.ofNullable(boots.remove(engine)).ifPresent(CompletableFuture::join);
+        Optional.ofNullable(starts.remove(engine)).ifPresent(CompletableFuture::join);
         repairs.remove(new Step(verb, host));
         verb.repair().ifPresent(repair -> {
             repairs.add(new Step(repair, host));
-            ChaosCluster.HOSTS.forEach(
-                    each -> earlierEntries.put(each, journal(each).collect(Collectors.toSet())));
+            lastFault = Instant.now();
         });
         Link link = engine.host().link();
         switch (verb) {
             case OFF -> machines.powerOff(List.of(engine));
             case SHUTDOWN -> machines.shutDown(engine);
-            case ON ->
-                boots.put(
-                        engine,
-                        CompletableFuture.runAsync(
-                                () -> machines.powerOn(List.of(engine)),
-                                Thread.ofPlatform().daemon()::start));
+            case ON -> startInBackground(engine, () -> machines.powerOn(List.of(engine)));
             case CUT -> link.cut();
             case MEND -> link.restore();
             case UNPLUG -> link.unplug();
@@ -96,11 +100,21 @@ final class Nemesis {
             case RESUME -> machines.resume(engine);
             case KILL_DOCKER -> engine.restartDaemon("KILL");
             case RESTART_DOCKER -> engine.restartDaemon("TERM");
-            case KILL_AGENT -> machines.toolOf(engine).close();
+            case KILL_AGENT -> {
+                machines.toolOf(engine).close();
+                startInBackground(engine, () -> {
+                    Await.holdsFor("time to pass", RESTART_DELAY, () -> true);
+                    machines.startTool(engine);
+                });
+            }
             case STOP_AGENT -> machines.stopTool(engine);
             case START_AGENT -> machines.startTool(engine);
             default -> throw new IllegalArgumentException(verb + " is not done to a host");
         }
+    }
+
+    private void startInBackground(Dockerd engine, Runnable start) {
+        starts.put(engine, CompletableFuture.runAsync(start, Thread.ofPlatform().daemon()::start));
     }
 
     private void deploy(List<String> managers) {
@@ -116,41 +130,62 @@ final class Nemesis {
         cluster.placeCatalog(Optional.of(host));
         await(
                 "the catalog on " + host,
+                UNTIL_LIMIT,
                 () -> WebPages.read(cluster.client, AgentCluster.VIP, "/" + Shop.CATALOG)
                         .equals(host));
         cluster.placeCatalog(Optional.empty());
         perform(new Step(Verb.WAIT, "3"));
     }
 
-    private void await(String moment, List<String> hosts) {
-        await(moment, () -> switch (moment) {
-            case "whole" -> judge.findSwarmFaults().isEmpty();
-            case "down" ->
-                connected(ChaosCluster.MANAGERS)
-                        .limit(1)
-                        .flatMap(manager -> Swarm.nodes(manager).stream())
-                        .anyMatch(node ->
-                                hosts.contains(node.name()) && node.state().equals("down"));
-            default -> (hosts.isEmpty() ? ChaosCluster.HOSTS : hosts).stream().anyMatch(host -> hasBegun(moment, host));
-        });
+    private void await(String event, List<String> named) {
+        List<String> hosts = named.isEmpty() ? ChaosCluster.HOSTS : named;
+        switch (event) {
+            case "whole" ->
+                await(
+                        event,
+                        Checker.RECOVERY_LIMIT,
+                        () -> checker.findSwarmFaults().isEmpty());
+            case "down" -> await(event, UNTIL_LIMIT, () -> isMarkedDown(hosts.getFirst()));
+            case "force" -> awaitForce(hosts);
+            default -> await(event, UNTIL_LIMIT, () -> findBegin(event, hosts).isPresent());
+        }
     }
 
-    private void await(String what, BooleanSupplier condition) {
+    private boolean isMarkedDown(String host) {
+        return connected(ChaosCluster.MANAGERS)
+                .limit(1)
+                .flatMap(manager -> Swarm.nodes(manager).stream())
+                .anyMatch(node -> node.name().equals(host) && node.state().equals("down"));
+    }
+
+    private void awaitForce(List<String> hosts) {
+        // Only Holdfast has a journal. Another tool just gets the time to act.
+        boolean expected = cluster.tool == FailoverTool.HOLDFAST;
+        Duration limit = expected ? Checker.RECOVERY_LIMIT : UNTIL_LIMIT;
+        await("force", limit, () -> findBegin("force", hosts).isPresent());
+        Optional<Instant> begin = findBegin("force", hosts);
+        if (begin.isPresent()) {
+            forceDelays.add(lastFault.until(begin.get()));
+        } else if (expected) {
+            failures.add("no forced recovery began within %d s".formatted(limit.toSeconds()));
+        }
+    }
+
+    private void await(String what, Duration limit, BooleanSupplier condition) {
         try {
-            Await.until(what, UNTIL_LIMIT, condition);
+            Await.until(what, limit, condition);
         } catch (LabException e) {
             cluster.note("going on: " + e.getMessage());
         }
     }
 
-    private boolean hasBegun(String action, String host) {
-        return journal(host)
-                .anyMatch(line -> line.contains("\"action\":\"" + action + "\"")
-                        && !earlierEntries.getOrDefault(host, Set.of()).contains(line));
-    }
-
-    private Stream<String> journal(String host) {
-        return cluster.engine(host).host().read("state/heal-journal.jsonl").lines();
+    /** Returns when one of these hosts first began the action after the latest fault. */
+    private Optional<Instant> findBegin(String action, List<String> hosts) {
+        return cluster.operationsSince(lastFault, hosts).stream()
+                .filter(entry ->
+                        entry.action().equals(action) && !entry.result().equals("cancelled"))
+                .map(JournalEntry::begun)
+                .min(Instant::compareTo);
     }
 
     private Stream<Dockerd> connected(List<String> hosts) {

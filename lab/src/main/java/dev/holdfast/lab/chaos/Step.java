@@ -35,17 +35,22 @@ public record Step(Verb verb, List<String> arguments) {
         /** Kills only dockerd, which is then started again. */
         KILL_DOCKER(HOSTS),
         RESTART_DOCKER(HOSTS),
+        /** Kills the agent, which is then started again after a second, as its systemd unit specifies. */
         KILL_AGENT(HOSTS),
+        /** Stops the agent until {@code start-agent}. */
         STOP_AGENT(HOSTS),
         START_AGENT(HOSTS),
-        /** Deploys the stack with a new release of the catalog, on the named manager or on any with a leader. */
+        /** Deploys a new release of the catalog and the stateful services, on the named manager or on any with a leader. */
         DEPLOY("(" + HOST + ")?"),
         /** Moves the catalog to the host, so that the loss of that host is worth a heal. */
         CATALOG(HOST),
         /** Lets seconds pass. */
         WAIT(" \\d{1,3}"),
-        /** Waits until Swarm has given a host up, until it is whole, or until an agent begins an action. */
-        UNTIL(" (down" + HOST + "|whole|(force|drain|restart-docker|activate)(" + HOST + ")?)");
+        /**
+         * Waits until Swarm marks a node down, until the Swarm is whole, or until an agent begins an action. The episode
+         * fails if a forced recovery does not come. Any other event is skipped, because other faults may have ruled it out.
+         */
+        UNTIL(" (down" + HOST + "|whole|(force|pause|drain|restart-docker|activate)(" + HOST + ")?)");
 
         private final String argumentPattern;
 
@@ -61,7 +66,7 @@ public record Step(Verb verb, List<String> arguments) {
                         case CUT -> MEND;
                         case UNPLUG -> PLUG;
                         case PAUSE -> RESUME;
-                        case KILL_AGENT, STOP_AGENT -> START_AGENT;
+                        case STOP_AGENT -> START_AGENT;
                         default -> null;
                     });
         }

@@ -1,6 +1,6 @@
 /**
  * Random faults on real Docker, in the manner of Jepsen: a {@code Generator} draws recipes, a {@code Nemesis} carries
- * them out, and a {@code Judge} checks the outcome.
+ * them out, and a {@code Checker} checks the outcome.
  */
 @NullMarked
 package dev.holdfast.lab.chaos;

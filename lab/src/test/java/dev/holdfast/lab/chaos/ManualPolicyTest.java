@@ -24,7 +24,7 @@ class ManualPolicyTest {
     @Test
     void alertsAndWaitsForOperatorAndThenRecoversCompletely(Lab lab) {
         ChaosCluster cluster = new ChaosCluster(lab, FailoverTool.HOLDFAST, "--policy", "manual");
-        Judge judge = new Judge(cluster);
+        Checker checker = new Checker(cluster);
         Dockerd survivor = cluster.engine("h3");
         AgentProcess agent = cluster.machines.agent(survivor);
         for (Dockerd engine : cluster.swarm.engines()) {
@@ -35,7 +35,7 @@ class ManualPolicyTest {
                         "Holdfast does not recover the quorum automatically, because the policy on h3 is manual."
                                 + " It raises a critical alert and waits for you to run sudo holdfast heal now on a surviving manager.");
         // Losing the catalog makes a forced recovery worthwhile, so the policy guarded would not wait for the hosts.
-        new Nemesis(cluster, judge).run(Step.parse("catalog h2"));
+        new Nemesis(cluster, checker).run(Step.parse("catalog h2"));
 
         List<Dockerd> lost = List.of(cluster.engine("h1"), cluster.engine("h2"));
         cluster.machines.powerOff(lost);
@@ -63,9 +63,9 @@ class ManualPolicyTest {
                 () -> agent.metric("holdfast_swarm_cures_total", "action", "restart-docker") == 1);
         cluster.machines.powerOn(lost);
 
-        judge.awaitHealthy();
+        checker.awaitHealthy();
         awaitMessage(cluster, "All is well again");
-        assertThat(judge.findHarm(Instant.EPOCH)).isEmpty();
+        assertThat(checker.findHarm(Instant.EPOCH)).isEmpty();
         assertThat(cluster.swarm.engines().stream()
                         .mapToLong(Dockerd::forceCalls)
                         .sum())

@@ -22,16 +22,16 @@ class ReturnTest {
     @Test
     void startsNoTaskBesideItsPredecessorAndOnlyWarnsInObserveMode(Lab lab) {
         ChaosCluster cluster = new ChaosCluster(lab, FailoverTool.HOLDFAST);
-        Judge judge = new Judge(cluster);
-        Nemesis nemesis = new Nemesis(cluster, judge);
+        Checker checker = new Checker(cluster);
+        Nemesis nemesis = new Nemesis(cluster, checker);
 
         nemesis.run(Step.parse("unplug h1; until down h1; wait 8"));
-        judge.awaitHealthy();
-        assertThat(judge.findHarm(Instant.EPOCH)).isEmpty();
+        checker.awaitHealthy();
+        assertThat(checker.findHarm(Instant.EPOCH)).isEmpty();
 
         nemesis.run(Step.parse("cut h4; until down h4; wait 6; deploy; wait 3"));
-        judge.awaitHealthy();
-        assertThat(judge.findHarm(Instant.EPOCH)).isEmpty();
+        checker.awaitHealthy();
+        assertThat(checker.findHarm(Instant.EPOCH)).isEmpty();
         AgentProcess agent = cluster.machines.agent(cluster.engine("h3"));
         assertThat(agent.problems()).doesNotContain("volume-shared");
 
@@ -44,25 +44,25 @@ class ReturnTest {
         worker.host().link().restore();
         // The tense depends on whether the old container is still running when the alert is sent.
         awaitMessage(cluster, true, "of shop_collector (are running on the same|have shared a) volume");
-        assertThat(judge.findHarm(Instant.EPOCH)).isNotEmpty();
+        assertThat(checker.findHarm(Instant.EPOCH)).isNotEmpty();
     }
 
     @Test
     @Tag("soak")
     void startsNoTaskBesideOneThatSwarmHasEvicted(Lab lab) {
         ChaosCluster cluster = new ChaosCluster(lab, FailoverTool.HOLDFAST);
-        Judge judge = new Judge(cluster);
+        Checker checker = new Checker(cluster);
         Dockerd manager = cluster.engine("h1");
         manager.docker("service", "update", "--detach", "--constraint-add=node.labels.evict!=yes", "shop_postgres");
-        judge.awaitHealthy();
+        checker.awaitHealthy();
 
         manager.docker("kill", "--signal=STOP", manager.docker("ps", "--quiet", "--filter=name=postgres"));
         manager.docker("node", "update", "--label-add=evict=yes", "h1");
-        new Nemesis(cluster, judge).run(Step.parse("wait 2"));
+        new Nemesis(cluster, checker).run(Step.parse("wait 2"));
         manager.docker("node", "update", "--label-rm=evict", "h1");
 
-        judge.awaitHealthy();
-        assertThat(judge.findHarm(Instant.EPOCH)).isEmpty();
+        checker.awaitHealthy();
+        assertThat(checker.findHarm(Instant.EPOCH)).isEmpty();
     }
 
     /** Depending on what else is due, the sentence is the title or a line of the text. */

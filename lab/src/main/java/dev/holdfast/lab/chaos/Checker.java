@@ -20,10 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Judges an episode from outside: by a client, by Docker, and by the messages. It asks no agent, and excuses nothing. */
-final class Judge {
+/** Checks an episode from outside, through a client, Docker and the notifications. It asks no agent, and has no exemptions. */
+final class Checker {
 
-    private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(5);
+    static final Duration RECOVERY_LIMIT = Duration.ofMinutes(5);
 
     /** PostgreSQL notices only after a minute that a second server has removed its lock file, and then loses writes. */
     private static final Duration READ_BACK_DELAY = Duration.ofSeconds(90);
@@ -41,7 +41,7 @@ final class Judge {
      *
      * @param harm what happened to the data
      * @param faults what else went wrong
-     * @param recovery from the last step until all was well for good, or until the judge gave up
+     * @param recovery from the last step until all was well for good, or until the checker gave up
      * @param outages how long each store took no orders
      */
     record Verdict(List<String> harm, List<String> faults, Duration recovery, Map<Store, Duration> outages) {
@@ -58,7 +58,7 @@ final class Judge {
     private final PageReader catalog;
 
     /** Starts the clients, and waits until they are served. */
-    Judge(ChaosCluster cluster) {
+    Checker(ChaosCluster cluster) {
         this.cluster = cluster;
         swarm = cluster.swarm;
         events = swarm.engines().stream().map(ContainerEvents::new).toList();
@@ -74,7 +74,9 @@ final class Judge {
     }
 
     /** Watches the cluster until it has recovered and the writes can be read back, or until the time is up. */
-    Verdict judge(Instant begun, Instant lastStep) {
+    Verdict check(Episode episode) {
+        Instant begun = episode.begun();
+        Instant lastStep = episode.lastStep();
         Instant lastFaulty = lastStep;
         List<String> seen = List.of();
         do {
@@ -87,7 +89,8 @@ final class Judge {
             lastFaulty = seen.isEmpty() ? lastFaulty : Instant.now();
         } while (lastFaulty.isBefore(lastStep.plus(RECOVERY_LIMIT))
                 && !(hasPassed(STABLE, lastFaulty) && mayReadBack()));
-        List<String> faults = new ArrayList<>(seen);
+        List<String> faults = new ArrayList<>(episode.failures());
+        faults.addAll(seen);
         cluster.messages.stream()
                 .filter(delivery -> delivery.at().isAfter(begun)
                         && delivery.message().title().startsWith("All is well"))
@@ -140,6 +143,9 @@ final class Judge {
                 .filter(host ->
                         WebPages.read(cluster.client, host, "/" + Shop.CATALOG).isEmpty())
                 .forEach(host -> faults.add(host + " does not serve the catalog"));
+        if (!cluster.standaloneContainerWorks()) {
+            faults.add("the standalone container does not answer, or does not reach the catalog");
+        }
         return faults;
     }
 

@@ -1,0 +1,45 @@
+package dev.holdfast.lab.chaos;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * An operation in an agent's journal. The labels are kept as text, so that new actions and reasons need no change here.
+ *
+ * @param result the label of the result, or {@code running} if the journal has none
+ */
+record JournalEntry(Instant begun, String action, String reason, String result) {
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** Returns one entry for each operation, from its last line. Notes and truncated lines are skipped. */
+    static List<JournalEntry> parse(String journal) {
+        Map<String, JournalEntry> entriesById = new LinkedHashMap<>();
+        journal.lines()
+                .map(JournalEntry::parseLine)
+                .filter(line -> line.has("action"))
+                .forEach(line -> entriesById.put(
+                        line.path("id").asText(),
+                        new JournalEntry(
+                                Instant.parse(line.path(line.has("begun") ? "begun" : "at")
+                                        .asText()),
+                                line.path("action").asText(),
+                                line.path("reason").asText("none"),
+                                line.path("result").asText("running"))));
+        return List.copyOf(entriesById.values());
+    }
+
+    private static JsonNode parseLine(String line) {
+        try {
+            return JSON.readTree(line);
+        } catch (JsonProcessingException e) {
+            return MissingNode.getInstance();
+        }
+    }
+}

@@ -1,0 +1,86 @@
+package dev.holdfast.lab.chaos;
+
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.joining;
+
+import dev.holdfast.lab.shop.Store;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Collects the results of a soak: how long the recoveries took, and what the agents did. */
+final class Summary {
+
+    private final List<Checker.Verdict> verdicts = new ArrayList<>();
+    private final List<Duration> forceDelays = new ArrayList<>();
+    private final List<JournalEntry> operations = new ArrayList<>();
+
+    void add(Episode episode, Checker.Verdict verdict, List<JournalEntry> episodeOperations) {
+        verdicts.add(verdict);
+        forceDelays.addAll(episode.forceDelays());
+        operations.addAll(episodeOperations);
+    }
+
+    int episodes() {
+        return verdicts.size();
+    }
+
+    boolean allPassed() {
+        return passed().count() == verdicts.size();
+    }
+
+    private Stream<Checker.Verdict> passed() {
+        return verdicts.stream().filter(verdict -> verdict.complaints().isEmpty());
+    }
+
+    String format() {
+        long harmful =
+                verdicts.stream().filter(verdict -> !verdict.harm().isEmpty()).count();
+        return formatTimes() + "\n" + formatOperations() + "\n"
+                + "%d of %d episodes passed, and %d harmed data.\n"
+                        .formatted(passed().count(), verdicts.size(), harmful);
+    }
+
+    /** Leaves out the recovery and the outages of failed episodes, which only show when the checker gave up. */
+    private String formatTimes() {
+        StringBuilder table = new StringBuilder(formatRow("Time in seconds", "count", "min", "median", "max"));
+        table.append(formatTimes("last fault to forced recovery", forceDelays.stream()));
+        table.append(formatTimes("last step to healthy cluster", passed().map(Checker.Verdict::recovery)));
+        for (Store store : Store.values()) {
+            table.append(formatTimes(
+                    store.service() + " outage per episode",
+                    passed().map(verdict -> verdict.outages().getOrDefault(store, Duration.ZERO))));
+        }
+        return table.toString();
+    }
+
+    private static String formatTimes(String name, Stream<Duration> times) {
+        List<Long> seconds = times.map(Duration::toSeconds).sorted().toList();
+        if (seconds.isEmpty()) {
+            return formatRow(name, 0, "-", "-", "-");
+        }
+        long median = (seconds.get((seconds.size() - 1) / 2) + seconds.get(seconds.size() / 2)) / 2;
+        return formatRow(name, seconds.size(), seconds.getFirst(), median, seconds.getLast());
+    }
+
+    private static String formatRow(String name, Object count, Object min, Object median, Object max) {
+        return "%-30s %6s %6s %6s %6s\n".formatted(name, count, min, median, max);
+    }
+
+    private String formatOperations() {
+        Map<String, Map<String, Long>> resultsByRow = operations.stream()
+                .collect(groupingBy(
+                        entry -> "%-16s %-28s".formatted(entry.action(), entry.reason()),
+                        TreeMap::new,
+                        groupingBy(JournalEntry::result, TreeMap::new, counting())));
+        StringBuilder table = new StringBuilder("%-16s %-28s %s\n".formatted("Action", "Reason", "Results"));
+        resultsByRow.forEach((row, results) -> table.append(results.entrySet().stream()
+                .map(result -> result.getValue() + " " + result.getKey())
+                .collect(joining(", ", row + " ", "\n"))));
+        return table.toString();
+    }
+}
