@@ -16,12 +16,12 @@ soak() {
   local part=vrrp minutes='' engine='' seed=$((RANDOM * 32768 * 32768 + RANDOM * 32768 + RANDOM))
   while [ $# -gt 0 ]; do
     case $1 in
-      vrrp | fuzz | simulation | faults | keepalived | attack | swarm | week | ingress | arm64 | release) part=$1 ;;
+      vrrp | fuzz | simulation | faults | keepalived | attack | swarm | week | arm64 | release) part=$1 ;;
       --minutes) minutes=$(positive "$1" "${2:-}") && shift || exit 2 ;;
       --seed) seed=$(positive "$1" "${2:-}") && shift || exit 2 ;;
       --engine) engine=$(release_name "${2:-}") && shift || exit 2 ;;
       *)
-        say "dev: soak knows vrrp, fuzz, simulation, faults, keepalived, attack, swarm, chaos, week, ingress, arm64, release, --minutes N, --seed N and --engine RELEASE, not '$1'"
+        say "dev: soak knows vrrp, fuzz, simulation, faults, keepalived, attack, swarm, chaos, week, arm64, release, --minutes N, --seed N and --engine RELEASE, not '$1'"
         exit 2
         ;;
     esac
@@ -32,7 +32,7 @@ soak() {
     exit 2
   fi
   case $part in
-    vrrp | faults | keepalived | attack | swarm | week | ingress | arm64 | release)
+    vrrp | faults | keepalived | attack | swarm | week | arm64 | release)
       setup lab
       ;;
     *) setup ;;
@@ -47,7 +47,6 @@ soak() {
   case $part in attack) soak_attack "$minutes" ;; esac
   case $part in swarm) soak_swarm "$minutes" "$engine" ;; esac
   case $part in week) soak_week ;; esac
-  case $part in ingress) soak_ingress ;; esac
   case $part in arm64) soak_arm64 ;; esac
   case $part in release) soak_release ;; esac
   soak_report
@@ -224,18 +223,73 @@ soak_week() {
 
 # It has options and a summary of its own.
 soak_chaos() {
-  local engine='' engine_root='' options=()
+  local engine='' engine_root='' machines='' options=()
   while [ $# -gt 0 ]; do
-    if [ "$1" = --engine ]; then engine=$(release_name "${2:-}") && shift || exit 2; else options+=("$1"); fi
+    case $1 in
+      --engine) engine=$(release_name "${2:-}") && shift || exit 2 ;;
+      --machines) machines=$root/lab/target/engines/machines && options+=("$1") ;;
+      *) options+=("$1") ;;
+    esac
     shift
   done
   setup lab
   unpack_shop
   mkdir -p "$soak_logs"
-  [ -z "$engine" ] || engine_root=$(engine_root "$engine") || die "the engine of $engine cannot be had; see above"
+  if [ -n "$machines" ]; then
+    [ "$native" = amd64 ] || die "--machines needs an x86-64 processor, because user-mode Linux runs on no other"
+    [ -z "${DOCKERD:-}" ] || die "--machines runs Debian's Docker package. Unset DOCKERD, and choose a release with --engine"
+    tools socat:socat patchelf:patchelf mmdebstrap:mmdebstrap
+    mkdir -p "$machines"
+    machine_kernel "$machines"
+    machine_disk "$machines" "${engine:-trixie}"
+  elif [ -n "$engine" ]; then
+    engine_root=$(engine_root "$engine") || die "the engine of $engine cannot be had; see above"
+  fi
   say "dev: building Holdfast"
   build lab
-  lab_main -Dholdfast.engine.root="$engine_root" dev.holdfast.lab.chaos.ChaosSoak "${options[@]}"
+  if [ -n "$machines" ]; then
+    image_for "$native"
+    mv "$(XZ_LEVEL=0 pack deb "$machines")" "$machines/holdfast.deb"
+  fi
+  lab_main -Dholdfast.engine.root="$engine_root" -Dholdfast.machines="$machines" dev.holdfast.lab.chaos.ChaosSoak "${options[@]}"
+}
+
+# machine_kernel DIRECTORY: writes DIRECTORY/linux, and prepares DIRECTORY/kernel first if need be.
+# The kernel is Debian sid's, because older versions of user-mode Linux lack the seccomp mode that makes it fast enough.
+machine_kernel() {
+  local kernel=$1/kernel work=$1/kernel.work log=$soak_logs/kernel.log
+  if [ ! -d "$kernel" ]; then
+    tools gcc:gcc make:make flex:flex bison:bison bc:bc xz:xz-utils
+    [ -e /usr/include/stdio.h ] || install_packages libc6-dev
+    say "dev: preparing user-mode Linux, which takes some minutes; its log is ${log#"$root"/}"
+    unpack_debian sid "$work" user-mode-linux,linux-source --download-only || die "could not download user-mode Linux"
+    lab/src/main/machine/prepare-kernel "$work/var/cache/apt/archives" "$work/build" "$work/output" >"$log" 2>&1 \
+      || die "could not prepare user-mode Linux: $(tail -n 5 "$log")"
+    mv "$work/output" "$kernel"
+    rm -rf "$work"
+  fi
+  # It may need a newer C library than this machine has.
+  patchelf --set-interpreter "$kernel/lib/ld-linux-x86-64.so.2" --set-rpath "$kernel/lib" --output "$1/linux" "$kernel/linux"
+}
+
+# machine_disk DIRECTORY RELEASE: writes DIRECTORY/disk, with that release of Debian, systemd and Docker.
+machine_disk() {
+  local system=$1/$2
+  if [ ! -d "$system" ]; then
+    say "dev: unpacking Debian $2 for the virtual machines"
+    unpack_debian "$2" "$system" systemd,systemd-sysv,udev,kmod,dbus,iproute2,procps,nftables,iptables,socat,ca-certificates,docker.io,docker-cli \
+      || die "could not unpack Debian $2"
+  fi
+  cp -r --remove-destination lab/src/main/machine/root/. "$system"
+  rm -rf "$system/usr/lib/modules"
+  cp -al "$1/kernel/modules" "$system/usr/lib/modules"
+  chroot "$system" depmod "$(ls "$1/kernel/modules")"
+  SYSTEMD_LOG_LEVEL=err chroot "$system" systemctl --quiet enable lab-network lab-shell lab-docker
+  SYSTEMD_LOG_LEVEL=err chroot "$system" systemctl --quiet mask getty.target timers.target
+  # Each machine gets its own name and ID when it boots.
+  rm -rf "$system/etc/hostname" "$system/var/lib/dbus/machine-id" "$system/var/cache/apt" "$1/disk"
+  : >"$system/etc/machine-id"
+  mke2fs -q -t ext4 -E lazy_itable_init=0 -d "$system" "$1/disk" 8G >/dev/null
 }
 
 # Prints the folder of an unpacked Debian release with its Docker engine, and makes it first if need be.
@@ -248,7 +302,7 @@ engine_root() {
   printf '%s\n' "$folder"
 }
 
-# unpack_debian RELEASE FOLDER PACKAGE,...
+# unpack_debian RELEASE FOLDER PACKAGE,... [DEBOOTSTRAP-OPTION...]
 unpack_debian() {
   local release=$1 folder=$2 packages=$3 mirror
   tools debootstrap:debootstrap
@@ -257,32 +311,12 @@ unpack_debian() {
   rm -rf "$folder" "$folder.new"
   mkdir -p "$folder.new"
   # In a mount namespace of its own: debootstrap may leave file systems mounted behind.
-  if ! unshare --mount debootstrap --variant=minbase --include="$packages" \
+  if ! unshare --mount debootstrap --variant=minbase --include="$packages" "${@:4}" \
     "$release" "$folder.new" ${mirror:+"$mirror"} >"$soak_logs/debootstrap.$release.log" 2>&1; then
     tail -n 3 "$soak_logs/debootstrap.$release.log" >&2
     return 1
   fi
   mv "$folder.new" "$folder"
-}
-
-# A port published through the ingress mesh, on hosts inside an emulated machine: the mesh takes ip_vs, which many kernels lack.
-soak_ingress() {
-  local machine=$root/lab/target/engines/machine log=$soak_logs/ingress.log table=$soak_logs/ingress.txt status=0
-  [ "$(uname -m)" = x86_64 ] || die "soak ingress emulates an x86-64 machine, for what is built here: this one is $(uname -m)"
-  tools qemu-system-x86_64:qemu-system-x86
-  say "dev: building Holdfast"
-  build lab
-  [ -e "$machine/disk" ] || make_machine "$machine" || die "the emulated machine cannot be made; see above"
-  say "dev: three engines start in an emulated machine; its log is ${log#"$root"/}"
-  # What it writes to its disk is forgotten at its end. The clone is there, to be read.
-  # Its clock counts instructions, one a nanosecond. With the real time, raft times out on a slow or busy machine.
-  # QEMU 7.2 corrupted the flags after a cmpxchg16b, which crashed the kernel. A second processor would only spin.
-  timeout 3h qemu-system-x86_64 -M q35 -accel tcg,thread=single -icount shift=0 -cpu Westmere,-cx16 -smp 1 -m 4096 -nic none -display none \
-    -monitor none -no-reboot -serial file:"$log" -serial stdio -snapshot -drive file="$machine/disk",format=raw,if=virtio \
-    -virtfs local,path="$root",mount_tag=clone,security_model=none,readonly=on -kernel "$machine/vmlinuz" -initrd "$machine/initrd.img" \
-    -append "root=/dev/vda rw console=ttyS0 init=/sbin/first quiet panic=1 mitigations=off" </dev/null | tee "$table" || status=$?
-  grep -q '^The ingress mesh held' "$table" || status=1
-  soak_note $status "ingress: $(tail -n 1 "$table")" "$log" "./dev soak ingress"
 }
 
 soak_arm64() {
@@ -328,19 +362,6 @@ soak_release() {
   soak_maven test -pl lab -am -Dtest=ReleaseTest,ContainerTest,HandMadeContainerTest,ContainerStoryTest,DebianPackageTest,SwitchFromKeepalivedTest,TutorialTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
     >"$log" 2>&1 || status=$?
   soak_note $status "release: $(count_tests)" "$log" "./dev soak release"
-}
-
-# A disk with Debian, its kernel and what hosts need, and the kernel beside it.
-make_machine() {
-  local folder=$1 packages=linux-image-amd64,initramfs-tools,kmod,iproute2,nftables,procps,tcpdump,keepalived
-  say "dev: making a disk with Debian for the emulated machine, which takes some minutes"
-  unpack_debian trixie "$folder.root" "$packages,docker.io,docker-cli,iptables,ca-certificates,busybox-static" || return 1
-  install -m 755 lab/src/main/machine/first "$folder.root/sbin/first"
-  rm -rf "$folder"
-  mkdir -p "$folder"
-  cp "$folder.root"/boot/vmlinuz-* "$folder/vmlinuz"
-  cp "$folder.root"/boot/initrd.img-* "$folder/initrd.img"
-  mke2fs -q -t ext4 -d "$folder.root" "$folder/disk.new" 3G && mv "$folder/disk.new" "$folder/disk" && rm -rf "$folder.root"
 }
 
 # soak_note STATUS WHAT [LOG COMMAND [FILE]]

@@ -21,9 +21,6 @@ public final class Await {
     private static final long LONGEST_WATCH_NANOS = Duration.ofMillis(250).toNanos();
     private static final long PATIENT_POLL_NANOS = Duration.ofMillis(50).toNanos();
 
-    /** How many times longer everything may take than on an ordinary machine: more than once on an emulated one. */
-    static final int PATIENCE = Integer.getInteger("holdfast.lab.patience", 1);
-
     private Await() {}
 
     /**
@@ -51,8 +48,8 @@ public final class Await {
                 return value;
             }
             long waited = System.nanoTime() - start;
-            if (waited > limit.toNanos() * PATIENCE) {
-                throw new LabException("waited " + limit.toMillis() * PATIENCE + " ms in vain for " + what);
+            if (waited > limit.toNanos()) {
+                throw new LabException("waited " + limit.toMillis() + " ms in vain for " + what);
             }
             if (Thread.currentThread().isInterrupted()) {
                 throw new LabException("interrupted while waiting for " + what);

@@ -67,7 +67,7 @@ final class Command {
             process.getOutputStream().close();
             FutureTask<String> out = drain(process.getInputStream());
             FutureTask<String> err = drain(process.getErrorStream());
-            if (!process.waitFor(limit.toMillis() * Await.PATIENCE, TimeUnit.MILLISECONDS)) {
+            if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
                 process.destroyForcibly();
                 throw new LabException(
                         "\"%s\" did not end within %d ms".formatted(String.join(" ", command), limit.toMillis()));

@@ -1,13 +1,8 @@
 package dev.holdfast.lab;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -22,8 +17,7 @@ import java.util.stream.Stream;
  * A real Docker engine on a lab host, in mount and process namespaces of its own: when it is killed, its containers go
  * with it, and nothing stays behind.
  */
-public final class Dockerd implements AutoCloseable {
-    private static final ObjectMapper JSON = new ObjectMapper();
+public final class Dockerd extends Engine implements AutoCloseable {
     private static final Pattern FORCE = Pattern.compile("ForceNewCluster\\\\*\":true");
     private static final Pattern REQUEST = Pattern.compile("msg=\"(Calling [A-Z]+ /|handling [A-Z]+ request)");
     private static final Pattern CHANGING_CALL = Pattern.compile(
@@ -53,15 +47,10 @@ public final class Dockerd implements AutoCloseable {
 
     private static final String RESTART_SCRIPT = "restart.sh";
 
-    private final Host host;
-    private final Path folder;
-    private final Path socket;
     private final List<LabProcess> runs = new CopyOnWriteArrayList<>();
 
     private Dockerd(Host host) {
-        this.host = host;
-        this.folder = host.folder().resolve("engine");
-        this.socket = folder.resolve("docker.sock");
+        super(host);
     }
 
     /** Starts an engine and waits until it answers, 3..6 s on an idle machine. */
@@ -83,11 +72,6 @@ public final class Dockerd implements AutoCloseable {
     }
 
     private void run(Lab lab) {
-        try {
-            Files.createDirectories(folder);
-        } catch (IOException e) {
-            throw new LabException("cannot make " + folder, e);
-        }
         // /run is the engine's own, or several would share plugin sockets; the shell is its namespace's first process
         // and reaps orphans. Debug logs name each call, which is how tests count them. As after a reboot, nothing
         // is left of the run before: the engine would wait in vain for a process id in containerd's old file.
@@ -158,37 +142,6 @@ public final class Dockerd implements AutoCloseable {
             }
             return Files.exists(socket) && answers();
         });
-    }
-
-    private boolean answers() {
-        try {
-            return Http.get(socket, "/_ping", 2_000).status() == 200;
-        } catch (IOException e) {
-            return false;
-        }
-    }
-
-    private synchronized void importImage() {
-        Path root = folder.resolve("root");
-        try {
-            if (!Files.exists(root)) {
-                Files.createDirectories(root.resolve("bin"));
-                WebPages.write(root);
-                Path busybox = Path.of(Command.run("sh", "-c", "command -v busybox")
-                        .orThrow()
-                        .out()
-                        .strip());
-                Files.copy(busybox, root.resolve("bin/busybox"), StandardCopyOption.COPY_ATTRIBUTES);
-                // Tests run these tools in containers.
-                for (String name : List.of("sh", "nslookup", "ping", "nc")) {
-                    Files.createSymbolicLink(root.resolve("bin").resolve(name), Path.of("busybox"));
-                }
-            }
-        } catch (IOException e) {
-            throw new LabException("cannot make the test image's root", e);
-        }
-        Command.run("sh", "-c", "tar -C %s -c . | docker -H unix://%s import - %s".formatted(root, socket, IMAGE))
-                .orThrow();
     }
 
     /** Kills the engine and starts it again on the same data, as a reboot of the host would. */
@@ -297,61 +250,19 @@ public final class Dockerd implements AutoCloseable {
         Command.run("kill", "-s", signal, "--", Long.toString(pid())).orThrow();
     }
 
-    /** The host it runs on. */
-    public Host host() {
-        return host;
-    }
-
     /** Where it keeps what it has. */
     public Path data() {
         return folder.resolve("data");
     }
 
-    /** The version it tells, for example {@code 20.10.24}. */
-    public String version() {
-        return get("/version").path("Version").asText("unknown").replaceFirst("\\+.*", "");
-    }
-
-    /** Its socket, as {@code docker -H} and an agent's {@code docker-host} want it. */
-    public String url() {
-        return "unix://" + socket;
+    @Override
+    public String readVolume(String volume, String file) {
+        return host.read(data().resolve("volumes", volume, "_data", file).toString());
     }
 
     /** The process of its latest run. */
     public LabProcess process() {
         return runs.getLast();
-    }
-
-    /** Runs the docker command line against this engine and returns what it printed. */
-    public String docker(String... arguments) {
-        return Command.run(Await.LIMIT, dockerCommand(arguments))
-                .orThrow()
-                .out()
-                .strip();
-    }
-
-    /** Runs the docker command line against this engine and tells whether it succeeded. */
-    public boolean dockerSucceeds(String... arguments) {
-        return Command.run(Await.LIMIT, dockerCommand(arguments)).ok();
-    }
-
-    private List<String> dockerCommand(String... arguments) {
-        List<String> command = new ArrayList<>(List.of("docker", "-H", url()));
-        command.addAll(List.of(arguments));
-        return command;
-    }
-
-    /** What the API answers to a GET, for example of {@code /info}; a missing node if it fails or takes over 3 s. */
-    public JsonNode get(String path) {
-        try {
-            // Less than the 20 s that an engine thinks during an election: who polls wants the news, not that answer.
-            Http.Answer answer = Http.get(socket, path, 3_000);
-            return answer.status() == 200 ? JSON.readTree(answer.body()) : MissingNode.getInstance();
-        } catch (JsonProcessingException e) {
-            throw new LabException("not JSON from " + path + " of the engine of " + host, e);
-        } catch (IOException e) {
-            return MissingNode.getInstance();
-        }
     }
 
     /**

@@ -22,10 +22,10 @@ public final class Swarm {
     /**
      * Makes a Swarm whose managers are all these engines; the first becomes the leader. Returns when it knows them all.
      */
-    public static void ofManagers(List<Dockerd> managers) {
-        Dockerd first = managers.getFirst();
+    public static void ofManagers(List<? extends Engine> managers) {
+        Engine first = managers.getFirst();
         first.docker("swarm", "init", "--advertise-addr", first.host().address());
-        for (Dockerd other : managers.subList(1, managers.size())) {
+        for (Engine other : managers.subList(1, managers.size())) {
             join(first, other, "manager");
         }
         Await.until(
@@ -34,12 +34,26 @@ public final class Swarm {
                 () -> nodes(first).stream().filter(Node::reachableManager).count() == managers.size());
     }
 
+    /** Forms a Swarm whose leader is the first manager, and waits until all nodes are ready. */
+    public static void form(List<? extends Engine> managers, List<? extends Engine> workers) {
+        ofManagers(managers);
+        Engine first = managers.getFirst();
+        workers.forEach(worker -> join(first, worker, "worker"));
+        Await.until(
+                "all nodes to be ready",
+                Await.LIMIT,
+                () -> nodes(first).stream()
+                                .filter(node -> node.state().equals("ready"))
+                                .count()
+                        == managers.size() + workers.size());
+    }
+
     /**
      * Has an engine join the Swarm of another.
      *
      * @param role {@code manager} or {@code worker}
      */
-    public static void join(Dockerd member, Dockerd joining, String role) {
+    public static void join(Engine member, Engine joining, String role) {
         String token = despiteElections(member, "swarm", "join-token", "-q", role);
         try {
             joining.docker(
@@ -78,7 +92,7 @@ public final class Swarm {
     }
 
     /** All nodes as this engine tells; empty if it cannot tell (no manager, no leader, no engine). */
-    public static List<Node> nodes(Dockerd asked) {
+    public static List<Node> nodes(Engine asked) {
         List<Node> nodes = new ArrayList<>();
         for (JsonNode node : asked.get("/nodes")) {
             JsonNode manager = node.path("ManagerStatus");
@@ -96,29 +110,29 @@ public final class Swarm {
     }
 
     /** Whether this engine is the leader of a Swarm that works. */
-    public static boolean leads(Dockerd engine) {
+    public static boolean leads(Engine engine) {
         return nodes(engine).stream()
                 .anyMatch(node ->
                         node.leader() && node.address().equals(engine.host().address()));
     }
 
     /** The names of the services, as this engine tells. */
-    public static List<String> services(Dockerd asked) {
+    public static List<String> services(Engine asked) {
         return names(asked.get("/services"));
     }
 
     /** The names of the secrets, as this engine tells. */
-    public static List<String> secrets(Dockerd asked) {
+    public static List<String> secrets(Engine asked) {
         return names(asked.get("/secrets"));
     }
 
     /** The names of the configs, as this engine tells. */
-    public static List<String> configs(Dockerd asked) {
+    public static List<String> configs(Engine asked) {
         return names(asked.get("/configs"));
     }
 
     /** The names of the overlay networks that somebody made, as this engine tells. */
-    public static List<String> networks(Dockerd asked) {
+    public static List<String> networks(Engine asked) {
         List<String> names = new ArrayList<>();
         for (JsonNode network : asked.get("/networks")) {
             if (network.path("Driver").asText().equals("overlay")
@@ -139,7 +153,7 @@ public final class Swarm {
      * Sets a node to {@code active}, {@code pause} or {@code drain}. Retries, because Swarm refuses an update while it
      * changes the node itself, and during the election that a returning manager can cause.
      */
-    public static void setAvailability(Dockerd manager, String node, String availability) {
+    public static void setAvailability(Engine manager, String node, String availability) {
         Await.until(
                 node + " to be set to " + availability,
                 Await.LIMIT,
@@ -147,7 +161,7 @@ public final class Swarm {
     }
 
     /** Makes a service that sleeps, and does not wait for its tasks. */
-    public static void createService(Dockerd manager, String name, int replicas) {
+    public static void createService(Engine manager, String name, int replicas) {
         createService(manager, name, List.of("--replicas", Integer.toString(replicas)), "sleep", "100000");
     }
 
@@ -156,7 +170,7 @@ public final class Swarm {
      *
      * @param options of {@code docker service create}
      */
-    public static void createWebService(Dockerd manager, String name, List<String> options) {
+    public static void createWebService(Engine manager, String name, List<String> options) {
         List<String> all = new ArrayList<>(List.of("--hostname", "{{.Node.Hostname}}"));
         // The first process of a container heeds no TERM that it does not know, and would be waited for.
         all.addAll(List.of("--stop-signal", "KILL"));
@@ -165,7 +179,7 @@ public final class Swarm {
     }
 
     /** Makes a service that runs a command of busybox, and does not wait for its tasks. */
-    public static void createService(Dockerd manager, String name, List<String> options, String... busybox) {
+    public static void createService(Engine manager, String name, List<String> options, String... busybox) {
         List<String> command = new ArrayList<>(
                 List.of("service", "create", "--quiet", "--detach", "--no-resolve-image", "--name", name));
         command.addAll(options);
@@ -175,7 +189,7 @@ public final class Swarm {
     }
 
     /** Replaces each task of a service in a rolling update, and waits until that has ended. */
-    public static void update(Dockerd manager, String service, Duration limit) {
+    public static void update(Engine manager, String service, Duration limit) {
         manager.docker("service", "update", "--detach", "--no-resolve-image", "--force", service);
         Await.untilEqual(
                 "the update of " + service,
@@ -187,16 +201,16 @@ public final class Swarm {
     }
 
     /** Makes a secret. */
-    public static void createSecret(Dockerd manager, String name, String value) {
+    public static void createSecret(Engine manager, String name, String value) {
         create(manager, "secret", name, value);
     }
 
     /** Makes a config. */
-    public static void createConfig(Dockerd manager, String name, String value) {
+    public static void createConfig(Engine manager, String name, String value) {
         create(manager, "config", name, value);
     }
 
-    private static void create(Dockerd manager, String kind, String name, String value) {
+    private static void create(Engine manager, String kind, String name, String value) {
         Command.run(
                         "sh",
                         "-c",
@@ -210,12 +224,12 @@ public final class Swarm {
     }
 
     /** Makes an overlay network. */
-    public static void createNetwork(Dockerd manager, String name) {
+    public static void createNetwork(Engine manager, String name) {
         despiteElections(manager, "network", "create", "--driver", "overlay", name);
     }
 
     /** Runs a docker command, and repeats it if an election gets in its way. A busy machine can cause one at any time. */
-    private static String despiteElections(Dockerd manager, String... arguments) {
+    private static String despiteElections(Engine manager, String... arguments) {
         AtomicBoolean repeated = new AtomicBoolean();
         return Await.value("a leader to answer " + manager.host(), Await.LIMIT, () -> {
             try {

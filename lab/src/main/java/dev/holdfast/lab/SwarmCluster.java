@@ -68,22 +68,12 @@ public final class SwarmCluster {
         Host gateway = lab.gateway();
         List<Dockerd> all = Stream.concat(managers.stream(), workers.stream())
                 .map(lab::host)
-                // An engine gives its containerd 15 s to start: where all is slow, one at a time.
-                .map(host -> Await.PATIENCE > 1 ? Dockerd.start(host, lab) : Dockerd.launch(host, lab))
+                .map(host -> Dockerd.launch(host, lab))
                 .toList();
         all.forEach(Dockerd::awaitReady);
         SwarmCluster cluster = new SwarmCluster(
                 lab, gateway, all.subList(0, managers.size()), all.subList(managers.size(), all.size()));
-        Swarm.ofManagers(cluster.managers);
-        Dockerd first = cluster.managers.getFirst();
-        cluster.workers.forEach(worker -> Swarm.join(first, worker, "worker"));
-        Await.until(
-                "all nodes to be ready",
-                Await.LIMIT,
-                () -> Swarm.nodes(first).stream()
-                                .filter(node -> node.state().equals("ready"))
-                                .count()
-                        == all.size());
+        Swarm.form(cluster.managers, cluster.workers);
         return cluster;
     }
 
@@ -137,8 +127,8 @@ public final class SwarmCluster {
     }
 
     /** The hosts of engines. */
-    public static List<Host> hosts(List<Dockerd> engines) {
-        return engines.stream().map(Dockerd::host).toList();
+    public static List<Host> hosts(List<? extends Engine> engines) {
+        return engines.stream().map(Engine::host).toList();
     }
 
     /** The only leader; empty if there is none, or more than one. */
@@ -148,7 +138,7 @@ public final class SwarmCluster {
     }
 
     /** How many managers that engine says can be reached; 0 if it cannot tell. */
-    public static int reachableManagers(Dockerd asked) {
+    public static int reachableManagers(Engine asked) {
         return (int)
                 Swarm.nodes(asked).stream().filter(Swarm.Node::reachableManager).count();
     }

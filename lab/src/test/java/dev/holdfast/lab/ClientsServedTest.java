@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Faults that only clients notice, on hosts that init and join have set up. {@link Ingress} has those of the mesh. */
+/** Faults that only clients notice, on hosts that init and join have set up. The chaos soak has those of the mesh. */
 @EndToEnd
 @Tag("soak")
 class ClientsServedTest {
@@ -73,5 +73,41 @@ class ClientsServedTest {
                 .forEach(line -> holder.host().exec("sh", "-c", line));
         Await.untilEqual("the problems", LIMIT, agents.getLast()::problems, List.of());
         assertThat(holder.host().holds(VIP)).isFalse();
+    }
+
+    /** Docker picks the ingress subnet without looking at the hosts' own network. */
+    @Test
+    void printsCommandsThatMoveTheIngressNetworkOutOfTheHostsSubnet(Lab lab) {
+        Dockerd manager = SwarmCluster.start(lab, 1, 0).managers().getFirst();
+        runUntilItSucceeds(manager, "docker network rm ingress");
+        runUntilItSucceeds(manager, "docker network create --driver overlay --ingress --subnet 10.77.0.0/24 ingress");
+        Swarm.createWebService(manager, "page", List.of("--publish=80:80"));
+        AgentProcess agent = new AgentCluster().add(manager, "");
+        Await.until("the overlap to be reported", LIMIT, () -> agent.problems().contains("subnet-overlap"));
+        assertThat(agent.tryCommand("doctor").out()).contains("subnet-overlap");
+
+        agent.tryCommand("status")
+                .out()
+                .lines()
+                .map(String::strip)
+                .filter(line -> line.startsWith("sudo docker"))
+                .map(line -> line.replaceFirst("^sudo ", "")
+                        .replaceAll("TARGET_PORT|PORT", "80")
+                        .replace("SERVICE", "page"))
+                .forEach(command -> runUntilItSucceeds(manager, command));
+
+        Await.until("the overlap to be resolved", LIMIT, () -> !agent.problems().contains("subnet-overlap"));
+        assertThat(manager.get("/networks/ingress").at("/IPAM/Config/0/Subnet").asText())
+                .isEqualTo("10.255.0.0/24");
+        assertThat(manager.get("/services/page")
+                        .at("/Endpoint/Ports/0/PublishedPort")
+                        .asInt())
+                .isEqualTo(80);
+    }
+
+    /** Also answers yes to the command's questions. */
+    private static void runUntilItSucceeds(Dockerd manager, String command) {
+        String script = "yes | DOCKER_HOST=" + manager.url() + " " + command;
+        Await.until(command, LIMIT, () -> manager.host().succeeds("sh", "-c", script));
     }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -39,13 +38,8 @@ final class ContainerImage {
                 .replace("-v /var/lib/holdfast", "-v " + engine.host().folder() + "/state");
     }
 
-    static String documentedLine() throws IOException {
-        return Files.readString(ROOT.resolve("README.md"))
-                .replace("\\\n  ", "")
-                .lines()
-                .filter(line -> line.startsWith("sudo docker run"))
-                .findFirst()
-                .orElseThrow();
+    static String documentedLine() {
+        return ReadmeContainer.command(ROOT);
     }
 
     /**
@@ -57,9 +51,8 @@ final class ContainerImage {
             return;
         }
         Path folder = engine.host().folder();
+        ReadmeContainer.unpackBaseImage(ROOT);
         Command.run(LONG, List.of("env", "--chdir=" + ROOT, "sh", "-ec", """
-                deploy/common/unpack-debian $(dpkg --print-architecture) target/debian/container \\
-                  base-files,base-passwd,libc-bin,libstdc++6,zlib1g,dash,bash,coreutils,findutils,grep,sed,util-linux,curl
                 ./mvnw --quiet -pl agent -am dependency:go-offline
                 maven=$(./mvnw --batch-mode --version | sed -n 's/^Maven home: //p')
                 cp -a target/debian/container $0

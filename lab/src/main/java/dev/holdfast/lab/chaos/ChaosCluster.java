@@ -3,13 +3,13 @@ package dev.holdfast.lab.chaos;
 import dev.holdfast.lab.AlertReceiver;
 import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
-import dev.holdfast.lab.SwarmCluster;
+import dev.holdfast.lab.VirtualMachine;
 import dev.holdfast.lab.WebPages;
-import dev.holdfast.lab.shop.FailoverTool;
-import dev.holdfast.lab.shop.Machines;
 import dev.holdfast.lab.shop.Shop;
+import dev.holdfast.swarm.journal.Journal;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Stream;
 
 /**
  * The shop as a stack, on three managers and a worker that are set up as the README says. PostgreSQL has a constraint
@@ -28,6 +27,7 @@ final class ChaosCluster {
 
     static final List<String> HOSTS = List.of("h1", "h2", "h3", "h4");
     static final List<String> MANAGERS = HOSTS.subList(0, 3);
+    static final List<String> WORKERS = HOSTS.subList(3, 4);
 
     /** The number of tasks that each service should have. */
     static final Map<String, Integer> TASKS =
@@ -40,27 +40,26 @@ final class ChaosCluster {
 
     private static final String VERSION = "version: \"3.8\"\n";
 
-    /** The services use dnsrr because the lab's kernel may lack ip_vs. */
     private static final String STACK = VERSION + """
             x-common: &common
               image: $IMAGE
               hostname: "{{.Node.Hostname}}"
               volumes: [%1$s]
-              deploy: { endpoint_mode: dnsrr }
+              deploy: { endpoint_mode: $ENDPOINT_MODE }
             services:
               web:
                 <<: *common
                 command: [sh, -ec, $PROXY]
                 ports:
-                  - { target: 80, published: 80, mode: host }
-                  - { target: 5432, published: 5432, mode: host }
-                  - { target: 6379, published: 6379, mode: host }
-                deploy: { endpoint_mode: dnsrr, mode: global }
+                  - { target: 80, published: 80, mode: $PUBLISH_MODE }
+                  - { target: 5432, published: 5432, mode: $PUBLISH_MODE }
+                  - { target: 6379, published: 6379, mode: $PUBLISH_MODE }
+                deploy: { endpoint_mode: $ENDPOINT_MODE, mode: global }
               catalog:
                 <<: *common
                 command: [sh, -ec, $CATALOG]
                 environment: { RELEASE: $RELEASE }
-                deploy: { endpoint_mode: dnsrr, placement: { constraints: [$PLACE] } }
+                deploy: { endpoint_mode: $ENDPOINT_MODE, placement: { constraints: [$PLACE] } }
               redis:
                 <<: *common
                 command: [sh, -ec, $REDIS]
@@ -72,13 +71,13 @@ final class ChaosCluster {
                 environment: { RELEASE: $RELEASE }
                 stop_signal: INT
                 volumes: [%1$s, "postgres:/data"]
-                deploy: { endpoint_mode: dnsrr, placement: { constraints: [node.hostname==h1] } }
+                deploy: { endpoint_mode: $ENDPOINT_MODE, placement: { constraints: [node.hostname==h1] } }
               collector:
                 <<: *common
                 command: [sh, -c, "trap 'sleep 3; exit' TERM; sleep 100000 & wait"]
                 environment: { RELEASE: $RELEASE }
                 volumes: ["collector:/data"]
-                deploy: { endpoint_mode: dnsrr, mode: global, placement: { constraints: [node.hostname!=h3] } }
+                deploy: { endpoint_mode: $ENDPOINT_MODE, mode: global, placement: { constraints: [node.hostname!=h3] } }
             volumes: { redis: { name: redis }, postgres: { name: postgres }, collector: {} }
             networks: { default: { attachable: true } }
             """;
@@ -86,38 +85,41 @@ final class ChaosCluster {
     /** A message and the time of its arrival. */
     record Delivery(Instant at, AlertReceiver.Message message) {}
 
-    final SwarmCluster swarm;
-    final FailoverTool tool;
-    final Machines machines;
+    final Lab lab;
+    final Testbed testbed;
     final Host client;
     final List<Delivery> messages = new CopyOnWriteArrayList<>();
 
+    private final List<ChaosHost> hosts;
     private int release;
     private int redisRelease;
     private boolean redisIsPinned = true;
     private Optional<String> catalogHost = Optional.empty();
 
-    /** Deploys the shop, with Redis tied to its host by the stack file. The options are passed to {@code holdfast init}. */
-    ChaosCluster(Lab lab, FailoverTool tool, String... initOptions) {
-        this.tool = tool;
-        swarm = SwarmCluster.empty(lab, MANAGERS, HOSTS.subList(3, 4));
+    /** Deploys the shop, with Redis tied to its host by the stack file. */
+    ChaosCluster(Lab lab, Testbed testbed) {
+        this.lab = lab;
+        this.testbed = testbed;
         client = lab.host("client");
-        client.write("stack.yml", STACK.formatted(Shop.stackMounts()));
+        String mounts = Shop.stackMounts(testbed.hasOwnKernels() ? VirtualMachine::pathOf : Dockerd::pathOf);
+        client.write("stack.yml", STACK.formatted(mounts));
         client.write(
                 "pins.yml",
                 VERSION + "services: { redis: { deploy: { placement: { constraints: [node.hostname==h4] } } } }");
         redeploy();
-        AlertReceiver.start(swarm.gateway(), lab, message -> {
+        AlertReceiver.start(testbed.gateway(), lab, message -> {
             messages.add(new Delivery(Instant.now(), message));
             note(message.toString());
         });
-        machines = new Machines(
-                swarm,
-                tool,
-                Stream.concat(Stream.of("--alerts", AlertReceiver.URL), Stream.of(initOptions))
-                        .toArray(String[]::new));
-        Shop.awaitCatalog(swarm.engines(), Await.LIMIT);
+        for (Engine engine : testbed.engines()) {
+            Await.until(
+                    "the catalog at " + engine.host(),
+                    Checker.RECOVERY_LIMIT,
+                    () -> !WebPages.read(client, engine.host(), "/" + Shop.CATALOG)
+                            .isEmpty());
+        }
         startStandaloneContainer();
+        hosts = testbed.startTool();
     }
 
     private void startStandaloneContainer() {
@@ -150,7 +152,7 @@ final class ChaosCluster {
     /** Runs {@code holdfast pin --all}, and deploys with the lines that it prints. */
     void pinAll() {
         String lines = Await.value("holdfast pin to tie Redis to its host", Await.LIMIT, () -> {
-            String printed = Machines.holdfast(engine("h1").host(), "pin --all --yes");
+            String printed = host("h1").holdfast("pin --all --yes");
             return printed.contains("services:\n") ? printed.substring(printed.indexOf("services:\n")) : null;
         });
         client.write("pins.yml", VERSION + lines);
@@ -159,7 +161,7 @@ final class ChaosCluster {
     }
 
     /** Deploys a new release of the catalog and the stateful services, and returns whether Docker accepted all of it. */
-    boolean deployNewRelease(Dockerd manager) {
+    boolean deployNewRelease(Engine manager) {
         release++;
         // Any update may move an unpinned service away from its volume, which Holdfast cannot prevent.
         if (redisIsPinned) {
@@ -169,28 +171,40 @@ final class ChaosCluster {
     }
 
     private void redeploy() {
-        Await.until("a deploy", Await.LIMIT, () -> swarm.managers().stream().anyMatch(this::deploy));
+        Await.until("a deploy", Await.LIMIT, () -> managers().stream().anyMatch(this::deploy));
     }
 
-    private boolean deploy(Dockerd manager) {
+    private boolean deploy(Engine manager) {
         List<String> command = new ArrayList<>(List.of("env", "IMAGE=" + Dockerd.IMAGE, "RELEASE=r" + release));
         command.add("REDIS_RELEASE=r" + redisRelease);
         command.add("PLACE=" + catalogHost.map(host -> "node.hostname==" + host).orElse("node.platform.os==linux"));
-        Shop.scripts().forEach((name, script) -> command.add(name + "=" + script));
+        // Docker's defaults need IPVS, which the kernel that namespaces share may lack.
+        boolean ownKernels = testbed.hasOwnKernels();
+        command.add("ENDPOINT_MODE=" + (ownKernels ? "vip" : "dnsrr"));
+        command.add("PUBLISH_MODE=" + (ownKernels ? "ingress" : "host"));
+        Shop.scripts(/* sync= */ ownKernels).forEach((name, script) -> command.add(name + "=" + script));
         command.addAll(List.of("timeout", "30", "docker", "-H", manager.url(), "stack", "deploy"));
         command.addAll(List.of("--resolve-image=never", "-c", "stack.yml,pins.yml", "shop"));
         return client.succeeds(command.toArray(String[]::new));
     }
 
-    Dockerd engine(String host) {
-        return swarm.engines().get(HOSTS.indexOf(host));
+    ChaosHost host(String name) {
+        return hosts.get(HOSTS.indexOf(name));
+    }
+
+    Engine engine(String host) {
+        return testbed.engines().get(HOSTS.indexOf(host));
+    }
+
+    List<Engine> managers() {
+        return MANAGERS.stream().map(this::engine).toList();
     }
 
     /** Returns the operations that the agents on these hosts have begun since the given time. */
-    List<JournalEntry> operationsSince(Instant since, List<String> hosts) {
-        return hosts.stream()
-                .map(name -> engine(name).host())
-                .map(host -> host.read("state/heal-journal.jsonl.1") + "\n" + host.read("state/heal-journal.jsonl"))
+    List<JournalEntry> operationsSince(Instant since, List<String> names) {
+        return names.stream()
+                .map(this::host)
+                .map(host -> host.readStateFile(Journal.FILE + ".1") + "\n" + host.readStateFile(Journal.FILE))
                 .flatMap(journal -> JournalEntry.parse(journal).stream())
                 .filter(entry -> entry.begun().isAfter(since))
                 .toList();

@@ -4,7 +4,6 @@ import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.shop.FailoverTool;
-import dev.holdfast.lab.shop.Machines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,6 +35,11 @@ public final class ChaosSoak implements Callable<Integer> {
             paramLabel = "RECIPE",
             description = "episodes to run instead, such as 'cut h1; until down h1; wait 8'")
     private List<String> recipes = new ArrayList<>();
+
+    @CommandLine.Option(
+            names = "--machines",
+            description = "use virtual machines with systemd, the package and the ingress mesh instead of namespaces")
+    private boolean machines;
 
     @CommandLine.Option(names = "--with", description = "holdfast, or keepalived for a plain Swarm")
     private FailoverTool tool = FailoverTool.HOLDFAST;
@@ -70,6 +74,7 @@ public final class ChaosSoak implements Callable<Integer> {
             episodes = recipes.isEmpty()
                     ? draw()
                     : recipes.stream().map(Step::parse).toList();
+            checkMode(episodes);
         } catch (IllegalArgumentException e) {
             System.err.println("chaos: " + e.getMessage());
             return 2;
@@ -84,17 +89,37 @@ public final class ChaosSoak implements Callable<Integer> {
         return summary.allPassed() ? 0 : 1;
     }
 
+    private void checkMode(List<List<Step>> episodes) {
+        if (machines && tool != FailoverTool.HOLDFAST) {
+            throw new IllegalArgumentException("--machines only works with --with holdfast");
+        }
+        for (Step step : episodes.stream().flatMap(List::stream).toList()) {
+            if (!machines && step.verb().needsMesh()) {
+                throw new IllegalArgumentException(step.verb() + " needs the ingress mesh, so add --machines");
+            }
+        }
+    }
+
+    private Testbed createTestbed(Lab lab) {
+        return machines
+                ? new MachineTestbed(
+                        lab, Path.of("").toAbsolutePath(), Path.of(System.getProperty("holdfast.machines")))
+                : new NamespaceTestbed(lab, tool);
+    }
+
     private List<List<Step>> draw() {
         if (count < 1) {
             throw new IllegalArgumentException("--episodes takes a whole number from 1 on");
         }
         System.out.printf("Seeds %d to %d%n", seed, seed + count - 1);
-        return LongStream.range(seed, seed + count).mapToObj(Generator::recipe).toList();
+        return LongStream.range(seed, seed + count)
+                .mapToObj(each -> Generator.recipe(each, machines))
+                .toList();
     }
 
     /** One cluster lives until an episode fails, because Docker's state carries faults from one episode into the next. */
     private void runUntilFailure(Lab lab, List<List<Step>> episodes) {
-        ChaosCluster cluster = new ChaosCluster(lab, tool);
+        ChaosCluster cluster = new ChaosCluster(lab, createTestbed(lab));
         Checker checker = new Checker(cluster);
         if (unpinned || tool == FailoverTool.HOLDFAST) {
             cluster.untieRedis();
@@ -139,8 +164,7 @@ public final class ChaosSoak implements Callable<Integer> {
 
     private void showFailedCluster(ChaosCluster cluster) {
         if (tool == FailoverTool.HOLDFAST) {
-            System.out.println(
-                    Machines.holdfast(cluster.engine("h1").host(), "status").indent(4));
+            System.out.println(cluster.host("h1").holdfast("status").indent(4));
         }
         if (hold) {
             Path marker = cluster.client.write("held", "");

@@ -3,10 +3,11 @@ package dev.holdfast.lab.chaos;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.Await;
-import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.LabException;
 import dev.holdfast.lab.PageReader;
+import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.SwarmCluster;
 import dev.holdfast.lab.WebPages;
 import dev.holdfast.lab.shop.Orders;
@@ -52,7 +53,7 @@ final class Checker {
     }
 
     private final ChaosCluster cluster;
-    private final SwarmCluster swarm;
+    private final List<? extends Engine> engines;
     private final List<ContainerEvents> events;
     private final Map<Store, Orders> orders = new EnumMap<>(Store.class);
     private final PageReader catalog;
@@ -60,12 +61,12 @@ final class Checker {
     /** Starts the clients, and waits until they are served. */
     Checker(ChaosCluster cluster) {
         this.cluster = cluster;
-        swarm = cluster.swarm;
-        events = swarm.engines().stream().map(ContainerEvents::new).toList();
+        engines = cluster.testbed.engines();
+        events = engines.stream().map(ContainerEvents::new).toList();
         catalog = new PageReader(cluster.client, AgentCluster.VIP, "/" + Shop.CATALOG, Duration.ofMillis(500));
-        swarm.lab().closeWithLab(catalog);
+        cluster.lab.closeWithLab(catalog);
         Stream.of(Store.values()).forEach(store -> orders.put(store, new Orders(store, List.of(cluster.client))));
-        orders.values().forEach(swarm.lab()::closeWithLab);
+        orders.values().forEach(cluster.lab::closeWithLab);
         awaitHealthy();
     }
 
@@ -103,7 +104,7 @@ final class Checker {
     }
 
     private boolean mayReadBack() {
-        return swarm.engines().stream()
+        return engines.stream()
                 .flatMap(engine -> Stream.of(Store.values()).flatMap(store -> Shop.starts(store, engine).stream()))
                 .allMatch(start -> hasPassed(READ_BACK_DELAY, start));
     }
@@ -117,7 +118,7 @@ final class Checker {
         List<String> harm = new ArrayList<>();
         events.forEach(engine -> engine.describeOverlaps(since).forEach(harm::add));
         orders.forEach((store, written) -> {
-            if (swarm.engines().stream().anyMatch(engine -> Shop.hadTwoWriters(store, engine))) {
+            if (engines.stream().anyMatch(engine -> Shop.hadTwoWriters(store, engine))) {
                 harm.add(store.service() + " found its volume locked by another container");
             }
             try {
@@ -132,21 +133,29 @@ final class Checker {
         return harm;
     }
 
-    private List<String> findFaults() {
+    List<String> findFaults() {
         List<String> faults = new ArrayList<>(findSwarmFaults());
-        List<Host> holders = swarm.lab().holders(AgentCluster.VIP);
-        if (holders.size() != 1) {
-            faults.add("the address is on " + holders);
+        List<String> owners = ChaosCluster.HOSTS.stream()
+                .filter(name -> cluster.host(name).ownsVip())
+                .toList();
+        if (owners.size() != 1) {
+            faults.add("the VIP is on " + owners);
         }
-        findFailingServices(Instant.now()).forEach(service -> faults.add(service + " does not answer at the address"));
-        SwarmCluster.hosts(swarm.engines()).stream()
-                .filter(host ->
-                        WebPages.read(cluster.client, host, "/" + Shop.CATALOG).isEmpty())
+        findFailingServices(Instant.now()).forEach(service -> faults.add(service + " does not answer at the VIP"));
+        SwarmCluster.hosts(engines).stream()
+                .filter(host -> !servesCatalog(host))
                 .forEach(host -> faults.add(host + " does not serve the catalog"));
         if (!cluster.standaloneContainerWorks()) {
             faults.add("the standalone container does not answer, or does not reach the catalog");
         }
         return faults;
+    }
+
+    /** Asks once for each proxy, because the ingress mesh takes turns between them, and may still list a dead one. */
+    private boolean servesCatalog(Host host) {
+        return engines.stream()
+                .noneMatch(_ ->
+                        WebPages.read(cluster.client, host, "/" + Shop.CATALOG).isEmpty());
     }
 
     private List<String> findFailingServices(Instant at) {
@@ -164,11 +173,13 @@ final class Checker {
 
     /** Describes what keeps the Swarm from being whole, and what Holdfast has left on its nodes and services. */
     List<String> findSwarmFaults() {
-        Dockerd leader = swarm.soleLeader().orElse(null);
-        if (leader == null
-                || swarm.managers().stream().anyMatch(manager -> SwarmCluster.reachableManagers(manager) != 3)) {
+        List<Engine> managers = cluster.managers();
+        List<Engine> leaders = managers.stream().filter(Swarm::leads).toList();
+        if (leaders.size() != 1
+                || managers.stream().anyMatch(manager -> SwarmCluster.reachableManagers(manager) != 3)) {
             return List.of("the three managers do not follow one leader");
         }
+        Engine leader = leaders.getFirst();
         List<String> faults = new ArrayList<>();
         JsonNode nodes = leader.get("/nodes");
         JsonNode services = leader.get("/services");

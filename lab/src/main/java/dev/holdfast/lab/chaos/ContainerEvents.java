@@ -1,6 +1,6 @@
 package dev.holdfast.lab.chaos;
 
-import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.LabProcess;
 import java.time.Instant;
@@ -28,7 +28,7 @@ final class ContainerEvents {
     /** A container of the service started while another one ran. */
     record Overlap(String service, Instant at) {}
 
-    ContainerEvents(Dockerd engine) {
+    ContainerEvents(Engine engine) {
         host = engine.host();
         follower = host.start("events", "sh", "-c", FOLLOW, engine.url());
     }

@@ -24,10 +24,26 @@ final class Generator {
         random = new SplittableRandom(seed);
     }
 
-    static List<Step> recipe(long seed) {
+    /**
+     * Returns the same recipe for the same arguments.
+     *
+     * @param withMesh whether the hosts have an ingress mesh, whose faults may then follow the others
+     */
+    static List<Step> recipe(long seed, boolean withMesh) {
         Generator generator = new Generator(seed);
         generator.episode();
+        if (withMesh && generator.chance(30)) {
+            generator.breakMesh();
+        }
         return List.copyOf(generator.steps);
+    }
+
+    /** The fault comes last, so that a seed draws the same other faults in both modes. */
+    private void breakMesh() {
+        steps.add(new Step(Verb.UNTIL, "healthy"));
+        steps.add(new Step(pick(List.of(Verb.BREAK_MESH, Verb.FLUSH_FIREWALL))));
+        steps.add(new Step(Verb.UNTIL, "failover"));
+        waitUpTo(18);
     }
 
     private void episode() {

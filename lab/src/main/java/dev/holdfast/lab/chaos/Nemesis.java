@@ -2,14 +2,11 @@ package dev.holdfast.lab.chaos;
 
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.Await;
-import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.LabException;
-import dev.holdfast.lab.Link;
 import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.WebPages;
 import dev.holdfast.lab.chaos.Step.Verb;
 import dev.holdfast.lab.shop.FailoverTool;
-import dev.holdfast.lab.shop.Machines;
 import dev.holdfast.lab.shop.Shop;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,18 +25,17 @@ final class Nemesis {
     /** How long to wait for an event that other faults may have ruled out. */
     private static final Duration UNTIL_LIMIT = Duration.ofMinutes(2);
 
-    /** {@code RestartSec} in holdfast.service. */
-    private static final Duration RESTART_DELAY = Duration.ofSeconds(1);
+    /** A failover takes seconds. The rest is for a busy machine. */
+    private static final Duration FAILOVER_LIMIT = Duration.ofSeconds(30);
 
     private final ChaosCluster cluster;
-    private final Machines machines;
     private final Checker checker;
 
     /** The steps that end the current faults, oldest fault first. */
     private final List<Step> repairs = new ArrayList<>();
 
     /** The boots and agent restarts that are under way. */
-    private final Map<Dockerd, CompletableFuture<Void>> starts = new HashMap<>();
+    private final Map<String, CompletableFuture<Void>> starts = new HashMap<>();
 
     private final List<Duration> forceDelays = new ArrayList<>();
     private final List<String> failures = new ArrayList<>();
@@ -49,7 +45,6 @@ final class Nemesis {
 
     Nemesis(ChaosCluster cluster, Checker checker) {
         this.cluster = cluster;
-        this.machines = cluster.machines;
         this.checker = checker;
     }
 
@@ -75,50 +70,29 @@ final class Nemesis {
             case UNTIL -> await(arguments.getFirst(), arguments.subList(1, arguments.size()));
             case CATALOG -> moveCatalog(arguments.getFirst());
             case DEPLOY -> deploy(arguments.isEmpty() ? ChaosCluster.MANAGERS : arguments);
-            default -> arguments.forEach(host -> perform(step.verb(), host));
+            default -> (arguments.isEmpty() ? vipOwners() : arguments).forEach(host -> perform(step.verb(), host));
         }
     }
 
     private void perform(Verb verb, String host) {
-        Dockerd engine = cluster.engine(host);
-        Optional.ofNullable(starts.remove(engine)).ifPresent(CompletableFuture::join);
+        Optional.ofNullable(starts.remove(host)).ifPresent(CompletableFuture::join);
         repairs.remove(new Step(verb, host));
         verb.repair().ifPresent(repair -> {
             repairs.add(new Step(repair, host));
             lastFault = Instant.now();
         });
-        Link link = engine.host().link();
-        switch (verb) {
-            case OFF -> machines.powerOff(List.of(engine));
-            case SHUTDOWN -> machines.shutDown(engine);
-            case ON -> startInBackground(engine, () -> machines.powerOn(List.of(engine)));
-            case CUT -> link.cut();
-            case MEND -> link.restore();
-            case UNPLUG -> link.unplug();
-            case PLUG -> link.plug();
-            case PAUSE -> machines.suspend(engine);
-            case RESUME -> machines.resume(engine);
-            case KILL_DOCKER -> engine.restartDaemon("KILL");
-            case RESTART_DOCKER -> engine.restartDaemon("TERM");
-            case KILL_AGENT -> {
-                machines.toolOf(engine).close();
-                startInBackground(engine, () -> {
-                    Await.holdsFor("time to pass", RESTART_DELAY, () -> true);
-                    machines.startTool(engine);
-                });
-            }
-            case STOP_AGENT -> machines.stopTool(engine);
-            case START_AGENT -> machines.startTool(engine);
-            default -> throw new IllegalArgumentException(verb + " is not done to a host");
+        Runnable action = () -> cluster.host(host).perform(verb);
+        if (verb == Verb.ON || verb == Verb.KILL_AGENT) {
+            starts.put(
+                    host, CompletableFuture.runAsync(action, Thread.ofPlatform().daemon()::start));
+        } else {
+            action.run();
         }
     }
 
-    private void startInBackground(Dockerd engine, Runnable start) {
-        starts.put(engine, CompletableFuture.runAsync(start, Thread.ofPlatform().daemon()::start));
-    }
-
     private void deploy(List<String> managers) {
-        boolean accepted = connected(managers)
+        boolean accepted = connected(managers).stream()
+                .map(cluster::engine)
                 .filter(manager -> !Swarm.nodes(manager).isEmpty())
                 .findFirst()
                 .map(cluster::deployNewRelease)
@@ -145,14 +119,40 @@ final class Nemesis {
                         event,
                         Checker.RECOVERY_LIMIT,
                         () -> checker.findSwarmFaults().isEmpty());
+            case "healthy" -> await(event, Checker.RECOVERY_LIMIT, this::isHealthy);
+            case "failover" -> awaitFailover();
             case "down" -> await(event, UNTIL_LIMIT, () -> isMarkedDown(hosts.getFirst()));
             case "force" -> awaitForce(hosts);
             default -> await(event, UNTIL_LIMIT, () -> findBegin(event, hosts).isPresent());
         }
     }
 
+    private boolean isHealthy() {
+        return running(ChaosCluster.HOSTS).equals(ChaosCluster.HOSTS)
+                && checker.findFaults().isEmpty();
+    }
+
+    private void awaitFailover() {
+        boolean served = await(
+                "failover",
+                FAILOVER_LIMIT,
+                () -> !connected(vipOwners()).isEmpty()
+                        && !WebPages.read(cluster.client, AgentCluster.VIP, WebPages.NAME)
+                                .isEmpty());
+        if (!served) {
+            failures.add("no intact host served the VIP within %d s".formatted(FAILOVER_LIMIT.toSeconds()));
+        }
+    }
+
+    private List<String> vipOwners() {
+        return running(ChaosCluster.HOSTS).stream()
+                .filter(host -> cluster.host(host).ownsVip())
+                .toList();
+    }
+
     private boolean isMarkedDown(String host) {
-        return connected(ChaosCluster.MANAGERS)
+        return connected(ChaosCluster.MANAGERS).stream()
+                .map(cluster::engine)
                 .limit(1)
                 .flatMap(manager -> Swarm.nodes(manager).stream())
                 .anyMatch(node -> node.name().equals(host) && node.state().equals("down"));
@@ -160,7 +160,7 @@ final class Nemesis {
 
     private void awaitForce(List<String> hosts) {
         // Only Holdfast has a journal. Another tool just gets the time to act.
-        boolean expected = cluster.tool == FailoverTool.HOLDFAST;
+        boolean expected = cluster.testbed.tool() == FailoverTool.HOLDFAST;
         Duration limit = expected ? Checker.RECOVERY_LIMIT : UNTIL_LIMIT;
         await("force", limit, () -> findBegin("force", hosts).isPresent());
         Optional<Instant> begin = findBegin("force", hosts);
@@ -171,28 +171,46 @@ final class Nemesis {
         }
     }
 
-    private void await(String what, Duration limit, BooleanSupplier condition) {
+    /** Returns whether the condition came true in time. */
+    private boolean await(String what, Duration limit, BooleanSupplier condition) {
         try {
             Await.until(what, limit, condition);
+            return true;
         } catch (LabException e) {
             cluster.note("going on: " + e.getMessage());
+            return false;
         }
     }
 
     /** Returns when one of these hosts first began the action after the latest fault. */
     private Optional<Instant> findBegin(String action, List<String> hosts) {
-        return cluster.operationsSince(lastFault, hosts).stream()
+        return cluster.operationsSince(lastFault, running(hosts)).stream()
                 .filter(entry ->
                         entry.action().equals(action) && !entry.result().equals("cancelled"))
                 .map(JournalEntry::begun)
                 .min(Instant::compareTo);
     }
 
-    private Stream<Dockerd> connected(List<String> hosts) {
+    /** Returns the hosts that have no fault, except perhaps a stopped agent. */
+    private List<String> connected(List<String> hosts) {
         return hosts.stream()
-                .filter(host -> repairs.stream()
-                        .noneMatch(repair -> repair.verb() != Verb.START_AGENT
-                                && repair.arguments().contains(host)))
-                .map(cluster::engine);
+                .filter(host -> dueRepairs(host).allMatch(Verb.START_AGENT::equals))
+                .toList();
+    }
+
+    /** Returns the hosts that are neither off, booting nor suspended. */
+    private List<String> running(List<String> hosts) {
+        return hosts.stream()
+                .filter(host -> dueRepairs(host).noneMatch(repair -> repair == Verb.ON || repair == Verb.RESUME))
+                .filter(host -> Optional.ofNullable(starts.get(host))
+                        .map(CompletableFuture::isDone)
+                        .orElse(true))
+                .toList();
+    }
+
+    private Stream<Verb> dueRepairs(String host) {
+        return repairs.stream()
+                .filter(repair -> repair.arguments().contains(host))
+                .map(Step::verb);
     }
 }

@@ -14,6 +14,7 @@ public record Step(Verb verb, List<String> arguments) {
 
     private static final String HOST = " h[1-4]";
     private static final String HOSTS = "(" + HOST + ")+";
+    private static final String OPTIONAL_HOST = "(" + HOST + ")?";
 
     /** What a step does. Most verbs take one or more hosts. */
     public enum Verb {
@@ -40,17 +41,24 @@ public record Step(Verb verb, List<String> arguments) {
         /** Stops the agent until {@code start-agent}. */
         STOP_AGENT(HOSTS),
         START_AGENT(HOSTS),
+        /** Stops the ingress load balancer from forwarding, on the named host or the VIP's owner. Docker stays healthy. */
+        BREAK_MESH(OPTIONAL_HOST),
+        FIX_MESH(HOSTS),
+        /** Removes all firewall rules, as a reload does, on the named host or the VIP's owner. Docker restores them when it restarts. */
+        FLUSH_FIREWALL(OPTIONAL_HOST),
         /** Deploys a new release of the catalog and the stateful services, on the named manager or on any with a leader. */
-        DEPLOY("(" + HOST + ")?"),
+        DEPLOY(OPTIONAL_HOST),
         /** Moves the catalog to the host, so that the loss of that host is worth a heal. */
         CATALOG(HOST),
         /** Lets seconds pass. */
         WAIT(" \\d{1,3}"),
         /**
-         * Waits until Swarm marks a node down, until the Swarm is whole, or until an agent begins an action. The episode
-         * fails if a forced recovery does not come. Any other event is skipped, because other faults may have ruled it out.
+         * Waits until Swarm marks a node down, the Swarm is whole, the checker finds the cluster healthy, a host without
+         * a fault serves the VIP, or an agent begins an action. The episode fails if a failover or a forced recovery does
+         * not come. Any other event is skipped, because other faults may have ruled it out.
          */
-        UNTIL(" (down" + HOST + "|whole|(force|pause|drain|restart-docker|activate)(" + HOST + ")?)");
+        UNTIL(" (down" + HOST + "|whole|healthy|failover|(force|pause|drain|restart-docker|activate)" + OPTIONAL_HOST
+                + ")");
 
         private final String argumentPattern;
 
@@ -67,8 +75,14 @@ public record Step(Verb verb, List<String> arguments) {
                         case UNPLUG -> PLUG;
                         case PAUSE -> RESUME;
                         case STOP_AGENT -> START_AGENT;
+                        case BREAK_MESH -> FIX_MESH;
+                        case FLUSH_FIREWALL -> RESTART_DOCKER;
                         default -> null;
                     });
+        }
+
+        boolean needsMesh() {
+            return this == BREAK_MESH || this == FIX_MESH || this == FLUSH_FIREWALL;
         }
 
         @Override

@@ -3,6 +3,7 @@ package dev.holdfast.lab.shop;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
+import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.LabException;
 import dev.holdfast.lab.Swarm;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -24,7 +26,7 @@ import java.util.stream.Stream;
  * its host) and {@code redis} (a named volume and no constraint, as in most stack files).
  *
  * <p>The programs are Debian's, mounted read-only: an image of them would cost each engine more than the whole trial. A lab host
- * keeps its page cache when it loses power, so the stores don't sync.
+ * keeps its page cache when it loses power, so the stores only sync in virtual machines.
  */
 public final class Shop {
     /** The overlay network, which the caller makes. */
@@ -70,7 +72,7 @@ public final class Shop {
         """;
     private static final String REDIS = """
         ln -s /shop/usr/bin/redis-check-rdb /redis-server
-        exec /redis-server --dir /data --appendonly yes --appendfsync no --save '' --protected-mode no --hz 1
+        exec /redis-server --dir /data --appendonly yes --appendfsync %s --save '' --protected-mode no --hz 1
         """;
     private static final String POSTGRES = """
         run="/usr/bin/setpriv --reuid nobody --regid 65534 --clear-groups $(echo /shop/usr/lib/postgresql/*/bin)"
@@ -80,7 +82,7 @@ public final class Shop {
           echo 'host all all all trust' >/data/db/pg_hba.conf
           echo 'CREATE TABLE orders (id bigint)' | $run/postgres --single -F -D /data/db postgres
         fi
-        exec $run/postgres -D /data/db -F -h 0.0.0.0 -k '' -c jit=off -c autovacuum=off -c shared_buffers=8MB
+        exec $run/postgres -D /data/db -c fsync=%s -h 0.0.0.0 -k '' -c jit=off -c autovacuum=off -c shared_buffers=8MB
         """;
 
     private Shop() {}
@@ -105,14 +107,22 @@ public final class Shop {
         create(
                 manager,
                 "postgres",
-                MARK_VOLUME + POSTGRES,
+                postgres(false),
                 "--mount=src=postgres,dst=/data",
                 "--stop-signal=INT",
                 "--constraint=node.hostname==" + layout.postgres().host());
-        createOn(layout.redis(), engines, "redis", MARK_VOLUME + REDIS, "--mount=src=redis,dst=/data");
+        createOn(layout.redis(), engines, "redis", redis(false), "--mount=src=redis,dst=/data");
         createOn(layout.catalog(), engines, CATALOG, NGINX.formatted(PAGE));
         create(manager, "web", NGINX.formatted(WEB), "--mode=global", published(80), published(6379), published(5432));
         awaitCatalog(engines, Await.LIMIT);
+    }
+
+    private static String redis(boolean sync) {
+        return MARK_VOLUME + REDIS.formatted(sync ? "always" : "no");
+    }
+
+    private static String postgres(boolean sync) {
+        return MARK_VOLUME + POSTGRES.formatted(sync ? "on" : "off");
     }
 
     /** Waits until each host serves the catalog. */
@@ -155,57 +165,58 @@ public final class Shop {
     private static void create(Dockerd manager, String name, String script, String... options) {
         List<String> all = new ArrayList<>(List.of(options));
         all.addAll(List.of("--network=" + NETWORK, "--endpoint-mode=dnsrr", "--hostname={{.Node.Hostname}}"));
-        programMounts()
+        programMounts(Dockerd::pathOf)
                 .forEach((target, source) -> all.add("--mount=type=bind,readonly,dst=" + target + ",src=" + source));
         Swarm.createService(manager, name, all, "sh", "-ec", LIBRARY_PATH + script);
     }
 
     /** The read-only mounts that bring the programs into a container: the source for each target. */
-    private static Map<String, String> programMounts() {
-        Map<String, String> mounts = new TreeMap<>(Map.of("/shop", Dockerd.pathOf(PACKAGES)));
+    private static Map<String, String> programMounts(Function<Path, String> pathOnHost) {
+        Map<String, String> mounts = new TreeMap<>(Map.of("/shop", pathOnHost.apply(PACKAGES)));
         Stream.of("/usr", "/lib", "/lib64", "/etc/passwd", "/etc/group")
                 .filter(path -> Files.exists(Path.of(path)))
-                .forEach(path -> mounts.put(path, Dockerd.pathOf(Path.of(path))));
+                .forEach(path -> mounts.put(path, pathOnHost.apply(Path.of(path))));
         return mounts;
     }
 
-    /** The same as entries for {@code volumes} in a stack file. */
-    public static String stackMounts() {
-        return programMounts().entrySet().stream()
+    /**
+     * The same as entries for {@code volumes} in a stack file.
+     *
+     * @param pathOnHost returns the path under which the engines find a file of this machine
+     */
+    public static String stackMounts(Function<Path, String> pathOnHost) {
+        return programMounts(pathOnHost).entrySet().stream()
                 .map(mount -> "\"%s:%s:ro\"".formatted(mount.getValue(), mount.getKey()))
                 .collect(Collectors.joining(", "));
     }
 
-    /** The shell scripts of the services, as variables for a stack file. */
-    public static Map<String, String> scripts() {
+    /**
+     * The shell scripts of the services, as variables for a stack file.
+     *
+     * @param sync whether the stores sync each write to disk before they acknowledge it
+     */
+    public static Map<String, String> scripts(boolean sync) {
         return Map.of(
                 "PROXY",
                 LIBRARY_PATH + NGINX.formatted(WEB),
                 "CATALOG",
                 LIBRARY_PATH + NGINX.formatted(PAGE),
                 "REDIS",
-                LIBRARY_PATH + MARK_VOLUME + REDIS,
+                LIBRARY_PATH + redis(sync),
                 "POSTGRES",
-                LIBRARY_PATH + MARK_VOLUME + POSTGRES);
+                LIBRARY_PATH + postgres(sync));
     }
 
     /** When the store was started on this host, by the marks in its volume. */
-    public static List<Instant> starts(Store store, Dockerd engine) {
-        return inVolume(store, engine, "starts")
+    public static List<Instant> starts(Store store, Engine engine) {
+        return engine.readVolume(store.service(), "starts")
                 .lines()
                 .map(line -> Instant.ofEpochMilli(Long.parseLong(line)))
                 .toList();
     }
 
     /** Whether a container ever started on this host's volume while another one still used it. */
-    public static boolean hadTwoWriters(Store store, Dockerd engine) {
-        return !inVolume(store, engine, "second-writer").isEmpty();
-    }
-
-    private static String inVolume(Store store, Dockerd engine, String file) {
-        return engine.host()
-                .read(engine.data()
-                        .resolve("volumes", store.service(), "_data", file)
-                        .toString());
+    public static boolean hadTwoWriters(Store store, Engine engine) {
+        return !engine.readVolume(store.service(), "second-writer").isEmpty();
     }
 }

@@ -23,12 +23,14 @@ class ManualPolicyTest {
 
     @Test
     void alertsAndWaitsForOperatorAndThenRecoversCompletely(Lab lab) {
-        ChaosCluster cluster = new ChaosCluster(lab, FailoverTool.HOLDFAST, "--policy", "manual");
+        NamespaceTestbed testbed = new NamespaceTestbed(lab, FailoverTool.HOLDFAST, "--policy", "manual");
+        ChaosCluster cluster = new ChaosCluster(lab, testbed);
         Checker checker = new Checker(cluster);
-        Dockerd survivor = cluster.engine("h3");
-        AgentProcess agent = cluster.machines.agent(survivor);
-        for (Dockerd engine : cluster.swarm.engines()) {
-            assertThat(cluster.machines.agent(engine).command("get", "policy")).isEqualTo("manual\n");
+        Dockerd survivor = testbed.engine("h3");
+        AgentProcess agent = testbed.machines().agent(survivor);
+        for (Dockerd engine : testbed.engines()) {
+            assertThat(testbed.machines().agent(engine).command("get", "policy"))
+                    .isEqualTo("manual\n");
         }
         assertThat(agent.command("whatif", "--lose", "h1,h2").lines().map(String::strip))
                 .contains(
@@ -37,8 +39,8 @@ class ManualPolicyTest {
         // Losing the catalog makes a forced recovery worthwhile, so the policy guarded would not wait for the hosts.
         new Nemesis(cluster, checker).run(Step.parse("catalog h2"));
 
-        List<Dockerd> lost = List.of(cluster.engine("h1"), cluster.engine("h2"));
-        cluster.machines.powerOff(lost);
+        List<Dockerd> lost = List.of(testbed.engine("h1"), testbed.engine("h2"));
+        testbed.machines().powerOff(lost);
 
         AlertReceiver.Message alert = awaitMessage(cluster, "heal now");
         assertThat(alert.urgent()).isTrue();
@@ -61,23 +63,21 @@ class ManualPolicyTest {
                 "the recovery to restart Docker",
                 LIMIT,
                 () -> agent.metric("holdfast_swarm_cures_total", "action", "restart-docker") == 1);
-        cluster.machines.powerOn(lost);
+        testbed.machines().powerOn(lost);
 
         checker.awaitHealthy();
         awaitMessage(cluster, "All is well again");
         assertThat(checker.findHarm(Instant.EPOCH)).isEmpty();
-        assertThat(cluster.swarm.engines().stream()
-                        .mapToLong(Dockerd::forceCalls)
-                        .sum())
+        assertThat(testbed.engines().stream().mapToLong(Dockerd::forceCalls).sum())
                 .isOne();
 
         // Unlike a policy in each host's file, the one from init can still be changed for the whole cluster.
         agent.command("set", "policy", "guarded");
-        for (Dockerd engine : cluster.swarm.engines()) {
+        for (Dockerd engine : testbed.engines()) {
             Await.untilEqual(
                     "the policy on " + engine.host(),
                     LIMIT,
-                    () -> cluster.machines.agent(engine).command("get", "policy"),
+                    () -> testbed.machines().agent(engine).command("get", "policy"),
                     "guarded\n");
         }
     }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -14,13 +13,23 @@ class RecipeTest {
 
     @Test
     void replaysEveryDrawnEpisodeFromItsText() {
-        Set<Step.Verb> drawn = EnumSet.noneOf(Step.Verb.class);
+        EnumSet<Step.Verb> drawn = EnumSet.noneOf(Step.Verb.class);
         for (long seed = 0; seed < 1000; seed++) {
-            List<Step> recipe = Generator.recipe(seed);
-            assertThat(Step.parse(Step.format(Generator.recipe(seed)))).isEqualTo(recipe);
+            List<Step> recipe = Generator.recipe(seed, true);
+            assertThat(Step.parse(Step.format(Generator.recipe(seed, true)))).isEqualTo(recipe);
             recipe.forEach(step -> drawn.add(step.verb()));
         }
-        assertThat(drawn).contains(Step.Verb.values());
+        // Only the nemesis knows which host owned the VIP, so it repairs a broken mesh itself.
+        assertThat(EnumSet.complementOf(drawn)).containsExactly(Step.Verb.FIX_MESH);
+    }
+
+    @Test
+    void drawsTheSameFaultsInNamespacesExceptThoseOfTheMesh() {
+        for (long seed = 0; seed < 1000; seed++) {
+            List<Step> recipe = Generator.recipe(seed, false);
+            assertThat(recipe).noneMatch(step -> step.verb().needsMesh());
+            assertThat(Generator.recipe(seed, true).subList(0, recipe.size())).isEqualTo(recipe);
+        }
     }
 
     @ParameterizedTest

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.Await;
-import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.EndToEnd;
+import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.shop.FailoverTool;
 import java.time.Instant;
@@ -21,7 +21,8 @@ class ReturnTest {
 
     @Test
     void startsNoTaskBesideItsPredecessorAndOnlyWarnsInObserveMode(Lab lab) {
-        ChaosCluster cluster = new ChaosCluster(lab, FailoverTool.HOLDFAST);
+        NamespaceTestbed testbed = new NamespaceTestbed(lab, FailoverTool.HOLDFAST);
+        ChaosCluster cluster = new ChaosCluster(lab, testbed);
         Checker checker = new Checker(cluster);
         Nemesis nemesis = new Nemesis(cluster, checker);
 
@@ -32,11 +33,11 @@ class ReturnTest {
         nemesis.run(Step.parse("cut h4; until down h4; wait 6; deploy; wait 3"));
         checker.awaitHealthy();
         assertThat(checker.findHarm(Instant.EPOCH)).isEmpty();
-        AgentProcess agent = cluster.machines.agent(cluster.engine("h3"));
+        AgentProcess agent = testbed.machines().agent(testbed.engine("h3"));
         assertThat(agent.problems()).doesNotContain("volume-shared");
 
         // A stopped process outlasts its grace period, so the overlap is certain on a busy machine too.
-        Dockerd worker = cluster.engine("h4");
+        Engine worker = cluster.engine("h4");
         agent.command("set", "policy", "observe");
         worker.docker("kill", "--signal=STOP", worker.docker("ps", "--quiet", "--filter=name=collector"));
         worker.host().link().cut();
@@ -50,9 +51,9 @@ class ReturnTest {
     @Test
     @Tag("soak")
     void startsNoTaskBesideOneThatSwarmHasEvicted(Lab lab) {
-        ChaosCluster cluster = new ChaosCluster(lab, FailoverTool.HOLDFAST);
+        ChaosCluster cluster = new ChaosCluster(lab, new NamespaceTestbed(lab, FailoverTool.HOLDFAST));
         Checker checker = new Checker(cluster);
-        Dockerd manager = cluster.engine("h1");
+        Engine manager = cluster.engine("h1");
         manager.docker("service", "update", "--detach", "--constraint-add=node.labels.evict!=yes", "shop_postgres");
         checker.awaitHealthy();
 

@@ -139,7 +139,7 @@ class WeekSoakTest {
         });
         machines = new Machines(cluster, FailoverTool.HOLDFAST, "--alerts", AlertReceiver.URL);
         holdfast("address", "allow", Examples.ADDRESS);
-        first.host().write("stack.yml", STACK.formatted(Shop.stackMounts()));
+        first.host().write("stack.yml", STACK.formatted(Shop.stackMounts(Dockerd::pathOf)));
         deploy("monday", "stack.yml");
 
         Host client = lab.host("client");
@@ -154,7 +154,7 @@ class WeekSoakTest {
     private void deploy(String release, String files) {
         List<String> command = new ArrayList<>(
                 List.of("env", "IMAGE=" + Dockerd.IMAGE, "ADDRESS=" + Examples.ADDRESS, "RELEASE=" + release));
-        Shop.scripts().forEach((name, script) -> command.add(name + "=" + script));
+        Shop.scripts(/* sync= */ false).forEach((name, script) -> command.add(name + "=" + script));
         command.addAll(
                 List.of("docker", "-H", first.url(), "stack", "deploy", "--resolve-image=never", "-c", files, "home"));
         first.host().exec(LIMIT, command.toArray(String[]::new));
