@@ -123,7 +123,9 @@ final class ChaosCluster {
     }
 
     private void startStandaloneContainer() {
-        String command = "run --detach --name=standalone --restart=unless-stopped --stop-signal=KILL"
+        // After a crash, dockerd stops the containers that it finds, and records that as a stop by the user. With the
+        // policy unless-stopped, the container would stay down after kill-docker, with or without Holdfast.
+        String command = "run --detach --name=standalone --restart=always --stop-signal=KILL"
                 + " --network=shop_default --publish=%d:80 %s /bin/busybox httpd -f -p 80 -h /"
                         .formatted(STANDALONE_PORT, Dockerd.IMAGE);
         engine(STANDALONE_HOST).docker(command.split(" "));
