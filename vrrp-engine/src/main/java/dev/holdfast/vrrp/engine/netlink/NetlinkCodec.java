@@ -28,6 +28,7 @@ public final class NetlinkCodec {
 
     static final int RTATTR = 4;
     private static final int ATTRIBUTE_TYPE = 0x3FFF;
+    private static final int NLA_F_NESTED = 0x8000;
     private static final int NLMSG_ERROR = 2;
     private static final int NLMSG_DONE = 3;
     private static final int NLMSGERR_ATTR_MSG = 1;
@@ -78,10 +79,13 @@ public final class NetlinkCodec {
         out.putInt(value);
     }
 
-    /** Begins an attribute that holds others; {@link #close} gives it its length. */
+    /**
+     * Begins an attribute that holds others; {@link #close} gives it its length. Linux 7.2 rejects a link's IPv4
+     * settings unless they are marked as nested, and the kernel ignores the flag wherever it does not require it.
+     */
     static int open(ByteBuffer out, int type) {
         int at = out.position();
-        NetlinkCodec.attribute(out, type, 0);
+        NetlinkCodec.attribute(out, type | NLA_F_NESTED, 0);
         return at;
     }
 
