@@ -57,8 +57,8 @@ public enum Action implements LabelledEnum {
      */
     START_CONTAINER(Operation.StartContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
     /**
-     * Stops a container that was not running until a restart of Docker started it, or a task that is still running
-     * after its node left the Swarm.
+     * Stops a previously stopped container that a Docker restart has started, or a task that is still running after
+     * its node left the Swarm.
      */
     STOP_CONTAINER(Operation.StopContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
     /**
@@ -103,7 +103,7 @@ public enum Action implements LabelledEnum {
     END_REJOIN(Operation.EndRejoin.class, Scope.DOCKER, Limit.perHour(6), Step.CONTINUES),
 
     // Other nodes.
-    /** Demotes a manager that is gone to a worker, so that it no longer counts toward the quorum. */
+    /** Demotes a lost manager to a worker, so that it no longer counts toward the quorum. */
     DEMOTE(Operation.Demote.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.CHANGES_MANAGERS),
     /** Removes the old node entry of a host that has rejoined the Swarm. */
     REMOVE(Operation.Remove.class, Scope.DOCKER, Limit.perHour(3), Step.BEGINS),
