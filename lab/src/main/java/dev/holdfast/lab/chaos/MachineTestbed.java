@@ -24,18 +24,6 @@ final class MachineTestbed implements Testbed {
 
     private static final int PEER_PORT = 9652;
 
-    /** Builds the Dockerfile's last stage. The package's files stand in for the result of its build stage. */
-    private static final String BUILD_IMAGE = """
-            cd $(mktemp -d -p /var/tmp)
-            tar -c -C %1$s . | docker import - lab/debian
-            dpkg-deb --fsys-tarfile %2$s | tar -x ./usr/lib/holdfast
-            tar -c --transform 's|^usr/lib|src/agent/target|S' usr/lib/holdfast | docker import - build
-            rm -r usr
-            cp -r %3$s/deploy .
-            sed -n '/^FROM ${BASE_IMAGE}/,$p' %3$s/Dockerfile | sed '1c FROM lab/debian' >Dockerfile
-            DOCKER_BUILDKIT=0 docker build --tag holdfast .
-            """;
-
     private final Path repository;
     private final Path debianPackage;
     private final Host gateway;
@@ -70,11 +58,25 @@ final class MachineTestbed implements Testbed {
     private void install(VirtualMachine machine) {
         String file = VirtualMachine.pathOf(debianPackage);
         if (runsContainer(machine)) {
-            String baseImage = VirtualMachine.pathOf(ReadmeContainer.unpackBaseImage(repository));
-            machine.run(BUILD_IMAGE.formatted(baseImage, file, VirtualMachine.pathOf(repository)));
+            buildImage(machine, file);
         } else {
             machine.run("dpkg --install " + file);
         }
+    }
+
+    /** Builds the Dockerfile's last stage. The package's files stand in for the result of its build stage. */
+    private void buildImage(VirtualMachine machine, String packageFile) {
+        String baseImage = VirtualMachine.pathOf(ReadmeContainer.unpackBaseImage(repository));
+        machine.run("""
+                cd $(mktemp -d -p /var/tmp)
+                tar -c -C %1$s . | docker import - lab/debian
+                dpkg-deb --fsys-tarfile %2$s | tar -x ./usr/lib/holdfast
+                tar -c --transform 's|^usr/lib|src/agent/target|S' usr/lib/holdfast | docker import - build
+                rm -r usr
+                cp -r %3$s/deploy .
+                sed -n '/^FROM ${BASE_IMAGE}/,$p' %3$s/Dockerfile | sed '1c FROM lab/debian' >Dockerfile
+                DOCKER_BUILDKIT=0 docker build --tag holdfast .
+                """.formatted(baseImage, packageFile, VirtualMachine.pathOf(repository)));
     }
 
     private static void saveLogs(VirtualMachine machine) {
