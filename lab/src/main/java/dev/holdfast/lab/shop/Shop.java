@@ -70,20 +70,6 @@ public final class Shop {
         exec 9>>/data/lock
         /usr/bin/flock -n 9 || date >>/data/second-writer
         """;
-    private static final String REDIS = """
-        ln -s /shop/usr/bin/redis-check-rdb /redis-server
-        exec /redis-server --dir /data --appendonly yes --appendfsync %s --save '' --protected-mode no --hz 1
-        """;
-    private static final String POSTGRES = """
-        run="/usr/bin/setpriv --reuid nobody --regid 65534 --clear-groups $(echo /shop/usr/lib/postgresql/*/bin)"
-        if [ ! -d /data/db ]; then
-          chown nobody /data
-          $run/initdb --no-sync --no-locale -A trust -U postgres /data/db
-          echo 'host all all all trust' >/data/db/pg_hba.conf
-          echo 'CREATE TABLE orders (id bigint)' | $run/postgres --single -F -D /data/db postgres
-        fi
-        exec $run/postgres -D /data/db -c fsync=%s -h 0.0.0.0 -k '' -c jit=off -c autovacuum=off -c shared_buffers=8MB
-        """;
 
     private Shop() {}
 
@@ -118,11 +104,23 @@ public final class Shop {
     }
 
     private static String redis(boolean sync) {
-        return MARK_VOLUME + REDIS.formatted(sync ? "always" : "no");
+        return MARK_VOLUME + """
+            ln -s /shop/usr/bin/redis-check-rdb /redis-server
+            exec /redis-server --dir /data --appendonly yes --appendfsync %s --save '' --protected-mode no --hz 1
+            """.formatted(sync ? "always" : "no");
     }
 
     private static String postgres(boolean sync) {
-        return MARK_VOLUME + POSTGRES.formatted(sync ? "on" : "off");
+        return MARK_VOLUME + """
+            run="/usr/bin/setpriv --reuid nobody --regid 65534 --clear-groups $(echo /shop/usr/lib/postgresql/*/bin)"
+            if [ ! -d /data/db ]; then
+              chown nobody /data
+              $run/initdb --no-sync --no-locale -A trust -U postgres /data/db
+              echo 'host all all all trust' >/data/db/pg_hba.conf
+              echo 'CREATE TABLE orders (id bigint)' | $run/postgres --single -F -D /data/db postgres
+            fi
+            exec $run/postgres -D /data/db -c fsync=%s -h 0.0.0.0 -k '' -c jit=off -c autovacuum=off -c shared_buffers=8MB
+            """.formatted(sync ? "on" : "off");
     }
 
     /** Waits until each host serves the catalog. */
