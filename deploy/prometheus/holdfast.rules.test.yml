@@ -21,7 +21,7 @@ tests:
         values: 3x120
       - series: holdfast_tracker_up{job="holdfast", instance="a:9651", name="api", kind="script"}
         values: 1x120
-      - series: holdfast_problem{job="holdfast", instance="a:9651", code="configuration-refused"}
+      - series: holdfast_problem{job="holdfast", instance="a:9651", code="configuration-rejected"}
         values: 0x120
       - series: holdfast_swarm_force_total{job="holdfast", instance="a:9651", result="success"}
         values: 2x120
@@ -242,12 +242,12 @@ tests:
               summary: "Holdfast reports a warning: alerts-failing"
               description: "holdfast status on any host says what it is, and what to do."
 
-  - name: changes-dropped on two hosts is one alert, once it lasts
+  - name: changes-discarded on two hosts is one alert, once it lasts
     interval: 1m
     input_series:
-      - series: holdfast_problem{job="holdfast", instance="a:9651", code="changes-dropped", severity="error"}
+      - series: holdfast_problem{job="holdfast", instance="a:9651", code="changes-discarded", severity="error"}
         values: 1x10
-      - series: holdfast_problem{job="holdfast", instance="b:9651", code="changes-dropped", severity="error"}
+      - series: holdfast_problem{job="holdfast", instance="b:9651", code="changes-discarded", severity="error"}
         values: 1x10
     alert_rule_test:
       - alertname: HoldfastError
@@ -256,9 +256,9 @@ tests:
       - alertname: HoldfastError
         eval_time: 5m
         exp_alerts:
-          - exp_labels: {severity: critical, job: holdfast, code: changes-dropped}
+          - exp_labels: {severity: critical, job: holdfast, code: changes-discarded}
             exp_annotations:
-              summary: "Holdfast reports an error: changes-dropped"
+              summary: "Holdfast reports an error: changes-discarded"
               description: "holdfast status on any host says what it is, and what to do."
 
   - name: two lost hosts are one alert

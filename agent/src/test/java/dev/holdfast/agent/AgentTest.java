@@ -114,7 +114,7 @@ class AgentTest {
         assertThat(status.at("/instances/0/vipConflicts/0/mac").asText()).isEqualTo("02:00:00:00:00:07");
         assertThat(HostStatusText.format(Reports.read(status, HostReport.class), Clock.systemUTC()))
                 .contains(
-                        " and another host both hold 10.0.0.70 [address-conflict]\n",
+                        " and another host both hold 10.0.0.70 [vip-conflict]\n",
                         "    The two don't hear each other. The other has the MAC 02:00:00:00:00:07.\n",
                         "    Seen: the clock of 10.0.0.61 is 3600 s behind this host's, or somebody replays old adverts.\n",
                         "  adverts refused since the start, by reason: auth_data 3\n");
@@ -274,12 +274,12 @@ class AgentTest {
         assertThat(cli.run(reload)).isEqualTo(ExitCode.CONFIGURATION);
         assertThat(printed.toString())
                 .contains("error: " + configFile, "priority = 300 is not accepted", "Not reloaded");
-        assertThat(problemCodes()).contains("configuration-refused");
+        assertThat(problemCodes()).contains("configuration-rejected");
 
         writeConfig(120, "VI_2");
         assertThat(cli.run(reload)).isEqualTo(ExitCode.DONE);
         assertThat(fetchStatus().at("/instances/0/name").asText()).isEqualTo("VI_2");
-        assertThat(problemCodes()).doesNotContain("configuration-refused");
+        assertThat(problemCodes()).doesNotContain("configuration-rejected");
     }
 
     @Test
@@ -325,10 +325,10 @@ class AgentTest {
     @Test
     void reportsInvalidFileUntilFixedEvenWithoutReload() throws Exception {
         writeConfig(INVALID_PRIORITY, "VI_2");
-        await().until(() -> problemCodes().contains("configuration-refused"));
+        await().until(() -> problemCodes().contains("configuration-rejected"));
 
         writeConfig(120, "VI_2");
-        await().until(() -> !problemCodes().contains("configuration-refused"));
+        await().until(() -> !problemCodes().contains("configuration-rejected"));
         assertThat(fetchStatus().at("/instances/0/name").asText()).isEqualTo("VI_1");
     }
 

@@ -173,7 +173,7 @@ class AddressCasesTest {
         web.listen(b);
         a.host().exec("iptables", "-I", "DOCKER-USER", "-i", a.host().interfaceName(), "-j", "DROP");
         lab.awaitSoleHolder(b.host(), VIP, PROMPTLY);
-        awaitStatus("service-unreached");
+        awaitStatus("service-unreachable");
     }
 
     @Test

@@ -51,9 +51,9 @@ class AddressFollowsProxyTest {
                 .doesNotContain(
                         "weight-too-small",
                         "ports-unreachable",
-                        "service-unreached",
-                        "address-claimed-twice",
-                        "nobody-takes-over",
+                        "service-unreachable",
+                        "vip-claimed-twice",
+                        "no-failover-target",
                         "port-not-at-vip");
     }
 

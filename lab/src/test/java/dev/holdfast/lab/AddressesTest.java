@@ -85,7 +85,7 @@ class AddressesTest {
                             assertThat(conflict.path("mac").asText()).isEqualTo(mac))
                     .extracting(conflict -> conflict.path("address").asText())
                     .containsExactlyInAnyOrder(VIP_4, VIP_6);
-            assertThat(rival.agent().command("status", "localhost")).contains("address-conflict", mac, "protocol 112");
+            assertThat(rival.agent().command("status", "localhost")).contains("vip-conflict", mac, "protocol 112");
             assertThat(rival.agent().metric("holdfast_vrrp_vip_conflict", "vrrp_instance", "VI_4"))
                     .isOne();
             assertThat(rival.agent().metric("holdfast_vrrp_vip_conflicts_total", "vrrp_instance", "VI_4"))

@@ -162,9 +162,9 @@ class AlertsTest {
         assertThat(a.tryCommand("status", "--check").exit()).isOne();
         assertThat(a.tryCommand("status", "--check", "--json").exit()).isOne();
         assertThat(a.tryCommand("status", "--check", "localhost").exit()).isZero();
-        assertThat(a.command("status")).contains("[configuration-refused]");
+        assertThat(a.command("status")).contains("[configuration-rejected]");
         ntfy.await("problem", 1);
-        assertThat(a.metric("holdfast_problem", "code", "configuration-refused"))
+        assertThat(a.metric("holdfast_problem", "code", "configuration-rejected"))
                 .isOne();
 
         // This host does not trust the server.

@@ -235,7 +235,7 @@ class DebianPackageTest {
         assertThat(debian.run("systemctl", "reload", UNIT).ok()).isFalse();
         assertThat(journal(debian, "err")).contains("priority = 999 is not accepted");
         assertThat(debian.run("curl", "-s", "127.0.0.1:9651/metrics").out())
-                .containsPattern("code=\"configuration-refused\".* 1");
+                .containsPattern("code=\"configuration-rejected\".* 1");
         Await.until(
                 "the agent to refuse it too",
                 SOON,

@@ -47,7 +47,7 @@ class HandMadeContainerTest {
     void refusesSwarmTaskAndNamesMissingFlags(Lab lab) throws IOException {
         Dockerd engine = engine(lab);
         String line = ContainerImage.readmeLine(engine);
-        String works = " [container-unfit]\nThis works, on each host: " + ContainerImage.documentedLine();
+        String works = " [container-misconfigured]\nThis works, on each host: " + ContainerImage.documentedLine();
 
         on(
                 engine,
@@ -71,7 +71,7 @@ class HandMadeContainerTest {
         for (String command : List.of("init --yes --vip ", "join --token-file - ")) {
             assertThat(runOnce(engine, "docker run --rm --network host holdfast " + command + VIP))
                     .isEqualTo(
-                            "error: The container lacks -v /etc/holdfast:/etc/holdfast. The configuration would vanish with it, so nothing was written. [container-unfit]\n2");
+                            "error: The container lacks -v /etc/holdfast:/etc/holdfast. The configuration would vanish with it, so nothing was written. [container-misconfigured]\n2");
         }
         assertThat(engine.host().holds(VIP)).isFalse();
     }
@@ -87,7 +87,7 @@ class HandMadeContainerTest {
         lab.awaitSoleHolder(old, VIP, Await.LIMIT);
         String line = ContainerImage.readmeLine(engine);
         on(engine, line);
-        Await.until("the agent", Await.LIMIT, () -> holdfast(engine, "status").contains("[adverts-unsigned]"));
+        Await.until("the agent", Await.LIMIT, () -> holdfast(engine, "status").contains("[advertisements-unsigned]"));
         assertThat(lab.holders(VIP)).containsExactly(old);
 
         old.link().cut();

@@ -192,7 +192,7 @@ class JoinTest {
     @Tag("soak")
     void maintenanceSurvivesReloadAndRestart(Lab lab) {
         AgentProcess a = init(lab.host("a"), "--node a", lab);
-        assertThat(a.tryCommand("maintenance", "on").err()).contains("nobody-takes-over");
+        assertThat(a.tryCommand("maintenance", "on").err()).contains("no-failover-target");
         AgentProcess b = joined(lab.host("b"), Router.VIP, a.command("token"));
         awaitCluster(a, b);
 
@@ -460,7 +460,7 @@ class JoinTest {
         assertThat(a.command("token")).isEqualTo(token);
         assertThat(join(second, first.address(), token).orThrow().out()).contains("priority 100. Kept", "Reloaded");
         assertAlwaysBackup(a, b);
-        assertThat(a.tryCommand("status").out()).contains("adverts-unsigned", "holdfast sign");
+        assertThat(a.tryCommand("status").out()).contains("advertisements-unsigned", "holdfast sign");
         assertThat(a.tryCommand("sign", "--yes").err()).contains("not-joined: " + third.address());
 
         keepalived.stop();
@@ -472,7 +472,7 @@ class JoinTest {
         a.command("sign", "--yes");
         for (AgentProcess agent : List.of(a, b, c)) {
             Await.until(
-                    "signed adverts", LIMIT, () -> !agent.status().toString().contains("adverts-unsigned"));
+                    "signed adverts", LIMIT, () -> !agent.status().toString().contains("advertisements-unsigned"));
         }
         assertAlwaysBackup(b, c);
         assertThat(a.log()).containsOnlyOnce("Entering MASTER");
@@ -496,7 +496,7 @@ class JoinTest {
                 "the join", LIMIT, () -> join(second, first.address(), token).exit() == 0);
         awaitCluster(a, b);
         a.command("sign", "--yes");
-        Await.until("signed adverts", LIMIT, () -> !b.status().toString().contains("adverts-unsigned"));
+        Await.until("signed adverts", LIMIT, () -> !b.status().toString().contains("advertisements-unsigned"));
 
         a.terminate();
         lab.awaitSoleHolder(second, Router.VIP, LIMIT);

@@ -144,7 +144,7 @@ class OperatorTest {
             Await.until(
                     "the finding",
                     LIMIT,
-                    () -> agent.status().findValuesAsText("code").contains("forced-by-others"));
+                    () -> agent.status().findValuesAsText("code").contains("forced-externally"));
             assertThat(agent.command("status", "localhost")).contains("somebody else");
         }
         assertThat(engines.getFirst().forceCalls()).isZero();

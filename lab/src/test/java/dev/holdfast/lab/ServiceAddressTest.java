@@ -142,8 +142,8 @@ class ServiceAddressTest {
                         "--container-label",
                         "holdfast.address=" + ADDRESS));
         Swarm.createWebService(manager, "slip", List.of("--replicas", "0", "--label", "holdfast.address=" + ADDRESS));
-        awaitStatus(agents.getFirst(), "address-claimed-twice");
-        awaitStatus(agents.getFirst(), "address-label-misplaced");
+        awaitStatus(agents.getFirst(), "vip-claimed-twice");
+        awaitStatus(agents.getFirst(), "vip-label-misplaced");
         // The rival's containers count too, and would keep the address on a host without nginx.
         manager.docker("service", "rm", "rival");
         site.engines()

@@ -53,7 +53,7 @@ class SideEffectsTest {
         String remedy = Await.value(
                 "doctor to name NAT",
                 LIMIT,
-                () -> remedy(b, config, "adverts-rewritten").orElse(null));
+                () -> remedy(b, config, "advertisements-rewritten").orElse(null));
         List.of(a, b).forEach(host -> host.exec("sh", "-c", remedy.replace("sudo ", "")));
 
         lab.awaitSoleHolder(a, Router.VIP, LIMIT);

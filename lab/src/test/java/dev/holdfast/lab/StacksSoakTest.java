@@ -174,7 +174,7 @@ class StacksSoakTest {
                 () -> agent.status()
                         .path("problems")
                         .valueStream()
-                        .anyMatch(problem -> problem.path("code").asText().equals("data-not-pinned")
+                        .anyMatch(problem -> problem.path("code").asText().equals("service-not-pinned")
                                 && problem.path("detail").asText().contains(stack + "_it")));
     }
 

@@ -56,7 +56,7 @@ class ViewsAgreeTest {
         Host hostA = lab.host("a");
         Host hostB = lab.host("b");
         AgentProcess b = AgentProcess.start(hostB, config(hostB, 100, "priorities { a = 200, b = 100 }"));
-        assertAllViewsSay(List.of(b), "host-not-joined", "nobody-takes-over");
+        assertAllViewsSay(List.of(b), "host-not-joined", "no-failover-target");
 
         AgentProcess a = AgentProcess.start(hostA, config(hostA, 200, ""));
         assertAllViewsSay(List.of(b, a));
@@ -68,10 +68,10 @@ class ViewsAgreeTest {
                 .contains("A failed check can never move " + Router.VIP);
 
         a.reload(config(hostA, 200, "track.scripts = [broken]"));
-        assertAllViewsSay(List.of(b, a), "instance-fault", "nobody-takes-over");
+        assertAllViewsSay(List.of(b, a), "instance-fault", "no-failover-target");
 
         a.reload(config(hostA, 200, "virtual-router-id = 52"));
-        assertAllViewsSay(List.of(b, a), "two-masters", "address-conflict");
+        assertAllViewsSay(List.of(b, a), "two-masters", "vip-conflict");
     }
 
     @Test
@@ -87,7 +87,7 @@ class ViewsAgreeTest {
         Await.until(
                 "two MASTERs and the reason",
                 LIMIT,
-                () -> problems.get().containsAll(List.of("two-masters", "adverts-refused")));
+                () -> problems.get().containsAll(List.of("two-masters", "advertisements-rejected")));
 
         b.reload(configB);
         b.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
@@ -97,7 +97,7 @@ class ViewsAgreeTest {
                 "the firewall to be named",
                 LIMIT,
                 () -> a.cluster().path("problems").toString().contains("It reported a moment ago"));
-        assertThat(problems.get()).doesNotContain("nobody-takes-over");
+        assertThat(problems.get()).doesNotContain("no-failover-target");
     }
 
     @Test
@@ -111,17 +111,17 @@ class ViewsAgreeTest {
             assertAllViewsSay(agents);
 
             trial.manager(1).host().link().cut();
-            assertAllViewsSay(agents.subList(0, 2), "host-unreachable", "no-manager-may-fail", "node-down");
+            assertAllViewsSay(agents.subList(0, 2), "host-unreachable", "no-fault-tolerance", "node-down");
 
             trial.manager(2).host().link().cut();
             last.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
-            assertAllViewsSay(List.of(last), "host-unreachable", "nobody-takes-over", "swarm-no-leader");
+            assertAllViewsSay(List.of(last), "host-unreachable", "no-failover-target", "swarm-no-leader");
 
             trial.cluster().gateway().link().cut();
             trial.configure(trial.manager(3), "");
             last.awaitRefusal("witness-silent", SwarmTrial.RAFT);
             assertAllViewsSay(
-                    List.of(last), "host-unreachable", "nobody-takes-over", "swarm-no-leader", "healing-blocked");
+                    List.of(last), "host-unreachable", "no-failover-target", "swarm-no-leader", "recovery-blocked");
             assertThat(last.command("status"))
                     .contains("m3 is cut off from the network", "no answer from m1 and m2", "witness")
                     .doesNotContain("rpc error");

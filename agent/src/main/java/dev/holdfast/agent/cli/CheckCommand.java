@@ -31,10 +31,10 @@ import picocli.CommandLine.ParseResult;
 record CheckCommand(Output output) implements Subcommand {
     private static final String STRICT = "--strict";
     private static final Set<FindingCode> REDUNDANCY_RISKS = Set.of(
-            FindingCode.NO_MANAGER_MAY_FAIL,
-            FindingCode.NOBODY_TAKES_OVER,
+            FindingCode.NO_FAULT_TOLERANCE,
+            FindingCode.NO_FAILOVER_TARGET,
             FindingCode.WEIGHT_TOO_SMALL,
-            FindingCode.HEALING_BLOCKED);
+            FindingCode.RECOVERY_BLOCKED);
 
     @Override
     public CommandSpec spec() {

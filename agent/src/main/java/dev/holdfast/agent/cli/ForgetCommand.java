@@ -47,7 +47,7 @@ record ForgetCommand(Output output) implements Subcommand {
                 .map(node -> "It is still a node of the Swarm. To finish, run this on a manager" + when + ":\n"
                         + String.join("\n", Advice.removeNode(node)).indent(4))
                 .orElse("");
-        String services = cluster.has(FindingCode.WAITS_FOR_HOST)
+        String services = cluster.has(FindingCode.DATA_HOST_UNAVAILABLE)
                 ? "Some services wait for a host that has their data. holdfast status shows how to start them without it.\n"
                 : "";
         return host + " is forgotten. The other hosts learn that from this one.\n" + removal + services;

@@ -64,7 +64,7 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
 
     static String describeConsequences(ClusterReport cluster) {
         return TextFormat.findings(cluster.findings()
-                .filter(finding -> finding.code() == FindingCode.DATA_NOT_PINNED
+                .filter(finding -> finding.code() == FindingCode.SERVICE_NOT_PINNED
                         || finding.code() == FindingCode.HOST_IN_MAINTENANCE)
                 .toList());
     }

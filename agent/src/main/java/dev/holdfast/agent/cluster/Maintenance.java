@@ -115,7 +115,7 @@ public final class Maintenance {
                 .orElse(List.of());
         if (!servedOnlyHere.isEmpty() && !force) {
             throw new ControlException(
-                    "nobody-takes-over: only this host runs the service at " + TextFormat.joinWithAnd(servedOnlyHere)
+                    "no-failover-target: only this host runs the service at " + TextFormat.joinWithAnd(servedOnlyHere)
                             + ", so it stays in service. Drain its node first, if that service may move. With --force, clients get no answer there");
         }
         List<String> stillMaster = engine.handOver(Optional.empty()).join().stream()
@@ -124,7 +124,7 @@ public final class Maintenance {
                 .toList();
         if (!stillMaster.isEmpty() && !force) {
             throw new ControlException(
-                    "nobody-takes-over: no other host took over " + TextFormat.joinWithAnd(stillMaster)
+                    "no-failover-target: no other host took over " + TextFormat.joinWithAnd(stillMaster)
                             + ", so this host stays in service. With --force, clients get no answer there");
         }
         peers.announceHandOver();

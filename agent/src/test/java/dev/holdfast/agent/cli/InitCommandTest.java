@@ -156,7 +156,7 @@ class InitCommandTest {
                 .isEqualTo(ExitCode.CONFIGURATION);
         assertThat(HostFindings.ofWarnings(
                         ConfigLoader.loadForCheck(keepalived).warningsOnThisHost(), "", "a", ConfigWarning::message))
-                .anyMatch(problem -> problem.code() == FindingCode.SCRIPT_ADDRESSES_KEEPALIVED);
+                .anyMatch(problem -> problem.code() == FindingCode.SCRIPT_USES_KEEPALIVED);
     }
 
     @Test

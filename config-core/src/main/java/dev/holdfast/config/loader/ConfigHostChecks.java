@@ -197,7 +197,7 @@ public final class ConfigHostChecks {
         } else if (tracker instanceof TrackerConfig.ProcessConfig process
                 && process.process().getFirst().matches("(.*/)?keepalived")) {
             warn(
-                    WarningReason.SCRIPT_ADDRESSES_KEEPALIVED,
+                    WarningReason.SCRIPT_USES_KEEPALIVED,
                     "holdfast.vrrp.processes." + name,
                     "looks for keepalived, which no longer runs; remove it");
         }
@@ -252,7 +252,7 @@ public final class ConfigHostChecks {
         if (forceLocation.isEmpty() || scriptsMayForce) {
             analysis.findKeepalivedUses()
                     .forEach((location, use) -> warn(
-                            WarningReason.SCRIPT_ADDRESSES_KEEPALIVED,
+                            WarningReason.SCRIPT_USES_KEEPALIVED,
                             key,
                             location + " " + describeKeepalivedUse(use, role)));
         }

@@ -28,7 +28,7 @@ public record ConfigWarning(WarningReason reason, Position position, Optional<St
 
     /** Returns whether the problem is severe: the configuration loads, but a script no longer does its job. */
     public boolean isError() {
-        return reason == WarningReason.SCRIPT_ADDRESSES_KEEPALIVED;
+        return reason == WarningReason.SCRIPT_USES_KEEPALIVED;
     }
 
     @Override
@@ -92,7 +92,7 @@ public record ConfigWarning(WarningReason reason, Position position, Optional<St
         /** The hook is skipped, because it would run {@code docker swarm init --force-new-cluster}. */
         SCRIPT_NOT_RUN,
         /** The script stops, starts or queries keepalived, which no longer holds the address. */
-        SCRIPT_ADDRESSES_KEEPALIVED,
+        SCRIPT_USES_KEEPALIVED,
         /** This process can't read an HMAC key that the agent needs. */
         KEY_MISSING,
         /** Every user can read the file that holds a secret. */

@@ -97,7 +97,7 @@ final class Story {
         Await.until(
                 "Holdfast to find the volume of redis",
                 LIMIT,
-                () -> problems(manager, "code").contains("data-not-pinned"));
+                () -> problems(manager, "code").contains("service-not-pinned"));
         // The command fails during an election, and leaves out a service that Swarm is just restarting.
         String printed = Await.value("holdfast pin to tie redis to its host", LIMIT, () -> {
             String output = Machines.holdfast(manager.host(), "pin --all --yes");
@@ -111,7 +111,7 @@ final class Story {
         Await.until(
                 "Holdfast to see the pin",
                 LIMIT,
-                () -> !problems(manager, "code").contains("data-not-pinned"));
+                () -> !problems(manager, "code").contains("service-not-pinned"));
     }
 
     private void pullCable() {

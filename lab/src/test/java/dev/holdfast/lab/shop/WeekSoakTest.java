@@ -113,7 +113,7 @@ class WeekSoakTest {
         softly.assertThatThrownBy(() ->
                         holder.exec(AgentProcess.executable().toString(), "maintenance", "on", "--run-dir", "run"))
                 .as("maintenance of the proxy's only host")
-                .hasMessageContaining("nobody-takes-over");
+                .hasMessageContaining("no-failover-target");
         event("maintenance", () -> maintain(homesOf(Store.POSTGRES).getFirst()));
         softly.assertThat(List.copyOf(messages))
                 .as("messages before the power cut")
@@ -148,7 +148,7 @@ class WeekSoakTest {
         dns = new AddressWatch(client, Examples.ADDRESS, hosts, AddressWatch::dns);
         Stream.of(Store.values()).forEach(store -> orders.put(store, new Orders(store, List.of(client))));
         Stream.concat(Stream.of(web, dns), orders.values().stream()).forEach(lab::closeWithLab);
-        event("first deploy", () -> awaitFinding("data-not-pinned", true));
+        event("first deploy", () -> awaitFinding("service-not-pinned", true));
     }
 
     private void deploy(String release, String files) {
@@ -164,7 +164,7 @@ class WeekSoakTest {
         String printed = holdfast("pin", "--all", "--yes");
         System.out.println(printed);
         first.host().write("pins.yml", VERSION + printed.substring(printed.indexOf("services:\n")));
-        awaitFinding("data-not-pinned", false);
+        awaitFinding("service-not-pinned", false);
         awaitFinding("pin-not-in-stack-file", true);
         Await.holdsFor(
                 "the stores to run on", SETTLE, () -> orders.keySet().stream().allMatch(store -> starts(store) == 1));

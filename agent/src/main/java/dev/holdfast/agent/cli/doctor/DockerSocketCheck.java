@@ -51,13 +51,13 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
                     "systemctl start docker")));
         } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
             results.addCheck(List.of(new Finding(
-                    FindingCode.DOCKER_SOCKET_REFUSED,
+                    FindingCode.DOCKER_SOCKET_INACCESSIBLE,
                     socket.toString(),
                     "This user may not use " + socket,
                     "sudo holdfast doctor   # or: usermod -aG docker USER, which gives that user root access")));
         } else if (!acceptsConnections(socket)) {
             results.addCheck(List.of(new Finding(
-                    FindingCode.DOCKER_SOCKET_REFUSED,
+                    FindingCode.DOCKER_SOCKET_INACCESSIBLE,
                     socket.toString(),
                     "Docker does not run",
                     "Nobody listens at " + socket + ".",

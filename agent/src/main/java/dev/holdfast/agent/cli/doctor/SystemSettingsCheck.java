@@ -39,7 +39,7 @@ final class SystemSettingsCheck {
         }
         if (realTime && !Capability.SYS_NICE.isIn(effective)) {
             findings.add(new Finding(
-                    FindingCode.REAL_TIME_REFUSED,
+                    FindingCode.REAL_TIME_DENIED,
                     "CAP_SYS_NICE",
                     "This process lacks CAP_SYS_NICE",
                     "Without it the agent gets no real-time scheduling, and may be late on a busy host.",
@@ -100,7 +100,7 @@ final class SystemSettingsCheck {
         String name = file.get().substring(file.get().lastIndexOf('/') + 1);
         String dropInDirectory = "/etc/systemd/network/" + name + ".d";
         return List.of(new Finding(
-                FindingCode.NETWORKD_REMOVES_ADDRESS,
+                FindingCode.NETWORKD_REMOVES_VIP,
                 interfaceName,
                 "systemd-networkd removes the virtual address whenever it restarts",
                 "It manages " + interfaceName + " by " + file.get() + ".",

@@ -164,7 +164,7 @@ final class PeerInbox {
                     host.sharedSettings().toHocon().lines().toList(), membership.list(), membership.runningAgents());
         } catch (ConfigException e) {
             return new PeerReply.Refused(
-                    FindingCode.CONFIGURATION_REFUSED.label(), "its file is invalid; run holdfast check there");
+                    FindingCode.CONFIGURATION_REJECTED.label(), "its file is invalid; run holdfast check there");
         }
     }
 

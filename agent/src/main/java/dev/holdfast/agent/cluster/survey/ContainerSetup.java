@@ -158,6 +158,6 @@ public record ContainerSetup(
     }
 
     private static Finding unfit(String subject, String title, String detail) {
-        return Finding.of(FindingCode.CONTAINER_UNFIT, subject, title, detail);
+        return Finding.of(FindingCode.CONTAINER_MISCONFIGURED, subject, title, detail);
     }
 }

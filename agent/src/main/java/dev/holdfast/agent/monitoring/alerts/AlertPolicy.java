@@ -137,7 +137,7 @@ final class AlertPolicy {
         }
 
         // A problem message only mentions a running repair, whose end deserves a message of its own.
-        AlertHistory due = !fresh.isEmpty() && problems.report().has(FindingCode.REPAIR_RUNNING)
+        AlertHistory due = !fresh.isEmpty() && problems.report().has(FindingCode.RECOVERY_IN_PROGRESS)
                 ? history.withoutForces()
                 : history;
         MessageComposer composer = new MessageComposer(problems.report(), due, firing, now.wall());

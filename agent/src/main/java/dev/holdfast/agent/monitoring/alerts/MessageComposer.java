@@ -58,7 +58,7 @@ record MessageComposer(ClusterReport report, AlertHistory history, List<Problem>
             lines.addAll(describe(findings.subList(1, findings.size())));
         }
         lines.addAll(describe(report.findings()
-                .filter(finding -> finding.code() == FindingCode.REPAIR_RUNNING)
+                .filter(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS)
                 .toList()));
         fresh.stream()
                 .map(Problem::cause)
@@ -162,7 +162,7 @@ record MessageComposer(ClusterReport report, AlertHistory history, List<Problem>
     private List<String> toDo(Finding cause) {
         return cause.withVisibleEffects()
                 .filter(finding -> finding.equals(cause)
-                        || (finding.code() != cause.code() && finding.code() != FindingCode.HEALING_BLOCKED))
+                        || (finding.code() != cause.code() && finding.code() != FindingCode.RECOVERY_BLOCKED))
                 .flatMap(finding -> Advice.forMessage(finding, self()).stream())
                 .map(step -> "To do: " + step)
                 .toList();

@@ -43,7 +43,7 @@ public record Problem(
 
     /** Returns the key. The same fault on several hosts is one problem, and so are all faults of one service. */
     public static String key(FindingCode code, String subject) {
-        return (code.isServiceFault() ? FindingCode.SERVICES_DEGRADED : code).label() + "/" + subject;
+        return (code.isServiceFault() ? FindingCode.SERVICE_DEGRADED : code).label() + "/" + subject;
     }
 
     /** Returns a finding that has the given {@link #key}. */

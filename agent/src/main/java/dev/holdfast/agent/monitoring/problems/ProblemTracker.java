@@ -136,7 +136,7 @@ public final class ProblemTracker {
                     agent.swarm().flatMap(swarm -> swarm.lastPoll().state());
             states.put(agent.name(), new HostState(agent.isResponding(), agent.isInMaintenance(), docker));
         }
-        if (!states.equals(hostStates) || report.has(FindingCode.REPAIR_RUNNING)) {
+        if (!states.equals(hostStates) || report.has(FindingCode.RECOVERY_IN_PROGRESS)) {
             disturbedAt = Optional.of(now);
         }
         hostStates = states;
@@ -149,7 +149,7 @@ public final class ProblemTracker {
     /** Advances the problems that a finding of the report stands for. */
     private Stream<Problem> observe(Finding finding, Finding cause, Presence presence, Timestamp now) {
         Problem general = observe(finding, cause, /* outage= */ false, presence, now);
-        if (!finding.outage() && finding.code() != FindingCode.WAITS_FOR_HOST) {
+        if (!finding.outage() && finding.code() != FindingCode.DATA_HOST_UNAVAILABLE) {
             return Stream.of(general);
         }
         Problem outage = observe(finding, cause, /* outage= */ true, presence, now);
@@ -195,7 +195,7 @@ public final class ProblemTracker {
             // To a host that is cut off, everything looks broken.
             return !finding.isProblem() || finding.code() != FindingCode.HOST_UNREACHABLE;
         }
-        boolean matters = finding.isError() || finding.code() == FindingCode.REPAIR_REFUSED;
+        boolean matters = finding.isError() || finding.code() == FindingCode.REPAIR_BLOCKED;
         return problem.isEffect() && !(matters && problem.cause().leavesVisible(finding));
     }
 
@@ -211,12 +211,12 @@ public final class ProblemTracker {
         Duration usual = finding.isError() && !recovering ? ERROR_DELAY : LONG_DELAY;
         return switch (finding.code()) {
             // The one has happened, and the other is of use only before the node returns.
-            case VOLUME_SHARED, RETURN_UNGUARDED -> Duration.ZERO;
+            case VOLUME_SHARED, NODE_RETURN_UNPROTECTED -> Duration.ZERO;
             // Waiting can't cure these while the hosts are down.
-            case SWARM_NO_LEADER, REPAIR_REFUSED ->
+            case SWARM_NO_LEADER, REPAIR_BLOCKED ->
                 causeFires && (presence.missesMajority() || presence.missesAllManagers()) ? Duration.ZERO : usual;
             // A service waits for a living host if that was drained, which may come before its maintenance.
-            case WAITS_FOR_HOST -> causeFires ? Duration.ZERO : LONG_DELAY;
+            case DATA_HOST_UNAVAILABLE -> causeFires ? Duration.ZERO : LONG_DELAY;
             // The host is heard in some way, or this agent has just started and has yet to hear it.
             case HOST_UNREACHABLE -> LONG_DELAY;
             default -> usual;
@@ -255,14 +255,14 @@ public final class ProblemTracker {
                 && switch (finding.code()) {
                     case HOST_UNREACHABLE, HOST_SLOW, NO_MASTER -> true;
                     case DOCKER_DOWN ->
-                        reporterAnswers && (presence.hasLeader() || !report.has(FindingCode.REPAIR_RUNNING));
-                    case SWARM_NO_LEADER, REPAIR_REFUSED -> !report.isLeaderless();
+                        reporterAnswers && (presence.hasLeader() || !report.has(FindingCode.RECOVERY_IN_PROGRESS));
+                    case SWARM_NO_LEADER, REPAIR_BLOCKED -> !report.isLeaderless();
                     case TWO_MASTERS, TWO_LEADERS -> !presence.lacksReports();
-                    case CONFIGURATION_REFUSED,
+                    case CONFIGURATION_REJECTED,
                             CONFIGURATION,
                             SCRIPT_FORCES_SWARM,
                             SCRIPT_NOT_RUN,
-                            SCRIPT_ADDRESSES_KEEPALIVED,
+                            SCRIPT_USES_KEEPALIVED,
                             HOOK_FAILED,
                             ALERTS_FAILING -> heard;
                     default -> heard && report.areServicesKnown();

@@ -34,7 +34,7 @@ public record Problems(ClusterReport report, List<Problem> all, List<Transition>
     /** Returns whether no problem is about to fire, and neither a repair nor the start of services is under way. */
     public boolean isSettled() {
         return all.stream().noneMatch(problem -> problem.stage() == Problem.Stage.PENDING)
-                && !report.has(FindingCode.REPAIR_RUNNING)
+                && !report.has(FindingCode.RECOVERY_IN_PROGRESS)
                 && !report.has(FindingCode.SERVICES_UNKNOWN);
     }
 

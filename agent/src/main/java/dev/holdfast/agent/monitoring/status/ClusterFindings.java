@@ -80,7 +80,7 @@ public final class ClusterFindings {
             findings.add(
                     switch (finding.code()) {
                         case SWARM_NO_LEADER -> QuorumFindings.explain(finding, presence);
-                        case NODE_DOWN, NETWORK_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST ->
+                        case NODE_DOWN, OVERLAY_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST ->
                             withAgentName(finding, agent);
                         default -> finding;
                     });
@@ -329,7 +329,7 @@ public final class ClusterFindings {
 
     static Finding notUnderstood(String host) {
         return Finding.of(
-                FindingCode.AGENT_NOT_UNDERSTOOD,
+                FindingCode.AGENT_INCOMPATIBLE,
                 host,
                 "The agent on " + host + " runs, but its reports can't be read",
                 "If it is a manager, that may keep Holdfast from healing the Swarm.");

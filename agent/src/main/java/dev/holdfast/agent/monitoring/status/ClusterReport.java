@@ -222,10 +222,10 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
     public boolean isRepaired() {
         return Stream.of(
                         FindingCode.SWARM_NO_LEADER,
-                        FindingCode.REPAIR_RUNNING,
+                        FindingCode.RECOVERY_IN_PROGRESS,
                         FindingCode.TWO_LEADERS,
                         FindingCode.DOCKER_DOWN,
-                        FindingCode.NETWORK_BROKEN,
+                        FindingCode.OVERLAY_BROKEN,
                         FindingCode.DOCKER_RULES_MISSING)
                 .noneMatch(this::has);
     }
@@ -257,7 +257,7 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
         }
         List<String> sentences = new ArrayList<>(problems.stream()
                 .flatMap(Finding::withVisibleEffects)
-                .filter(finding -> finding.isError() || finding.code() == FindingCode.REPAIR_RUNNING)
+                .filter(finding -> finding.isError() || finding.code() == FindingCode.RECOVERY_IN_PROGRESS)
                 .map(finding -> headline(finding) + ".")
                 .distinct()
                 .limit(MAX_HEADLINES)
@@ -319,7 +319,7 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
     }
 
     public boolean areServicesKnown() {
-        return !isLeaderless() && !has(FindingCode.SERVICES_UNKNOWN) && !has(FindingCode.REPAIR_RUNNING);
+        return !isLeaderless() && !has(FindingCode.SERVICES_UNKNOWN) && !has(FindingCode.RECOVERY_IN_PROGRESS);
     }
 
     /** Returns whether there is a Swarm, and no host can list its nodes and services now. */

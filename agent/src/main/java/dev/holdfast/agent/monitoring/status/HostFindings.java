@@ -63,7 +63,7 @@ public final class HostFindings {
             WarningReason.SCRIPT_WRITABLE_BY_OTHERS,
             WarningReason.SCRIPT_FORCES_SWARM,
             WarningReason.SCRIPT_NOT_RUN,
-            WarningReason.SCRIPT_ADDRESSES_KEEPALIVED,
+            WarningReason.SCRIPT_USES_KEEPALIVED,
             WarningReason.KEY_MISSING,
             WarningReason.SECRET_READABLE,
             WarningReason.USER_MISSING);
@@ -125,7 +125,7 @@ public final class HostFindings {
         }
         if (!process.httpOpen()) {
             add(
-                    FindingCode.HTTP_CLOSED,
+                    FindingCode.HTTP_BIND_FAILED,
                     status.node(),
                     "The port for metrics and the page can't be opened on " + status.node(),
                     "Another program may have it.");
@@ -154,7 +154,7 @@ public final class HostFindings {
                 .allMatch(hmac -> hmac.isPresent() && hmac.get().mode() == HmacMode.ENFORCE);
         if (status.peers().awaitsSigning() && !enforcedEverywhere) {
             add(
-                    FindingCode.ADVERTS_UNSIGNED,
+                    FindingCode.ADVERTISEMENTS_UNSIGNED,
                     "adverts",
                     "Adverts need no signature yet",
                     "Any device on the network can take the address.");
@@ -169,7 +169,7 @@ public final class HostFindings {
                 String address = conflict.address().toString();
                 String title = status.node() + " and another host both hold " + address;
                 String detail = "The two don't hear each other. The other has the MAC " + conflict.mac() + ".";
-                add(FindingCode.ADDRESS_CONFLICT, address, title, detail);
+                add(FindingCode.VIP_CONFLICT, address, title, detail);
             }
         }
     }
@@ -220,7 +220,7 @@ public final class HostFindings {
         // The remedy disables connection tracking, because a new NAT rule would not apply to an already tracked flow.
         String remedy = "for chain in OUTPUT PREROUTING; do sudo " + iptables
                 + " -t raw -I $chain -p 112 -j CT --notrack; done   # on each host: exempts VRRP from NAT. Add it to your saved rules too";
-        add(FindingCode.ADVERTS_REWRITTEN, spec.name(), title, detail, remedy);
+        add(FindingCode.ADVERTISEMENTS_REWRITTEN, spec.name(), title, detail, remedy);
     }
 
     private void addRefusedAdverts(InstanceSpec spec, RefusedSender sender) {
@@ -233,7 +233,7 @@ public final class HostFindings {
             remedy = "sudoedit " + status.configuration().file() + "   # use the same settings on both hosts";
         }
         add(
-                FindingCode.ADVERTS_REFUSED,
+                FindingCode.ADVERTISEMENTS_REJECTED,
                 spec.name(),
                 "Another device's adverts for " + summarize(spec.addresses()) + " are refused",
                 detail,
@@ -298,7 +298,7 @@ public final class HostFindings {
             String detail = "It is not used, and the next start would fail. See "
                     + configuration.reloadError().get() + ".";
             String remedy = "sudo holdfast reload   # says what is wrong; correct it, and run that again";
-            add(FindingCode.CONFIGURATION_REFUSED, configuration.file(), title, detail, remedy);
+            add(FindingCode.CONFIGURATION_REJECTED, configuration.file(), title, detail, remedy);
         }
         problems.addAll(configuration.container());
         problems.addAll(ofWarnings(
@@ -329,7 +329,7 @@ public final class HostFindings {
         return switch (reason) {
             case SCRIPT_FORCES_SWARM -> FindingCode.SCRIPT_FORCES_SWARM;
             case SCRIPT_NOT_RUN -> FindingCode.SCRIPT_NOT_RUN;
-            case SCRIPT_ADDRESSES_KEEPALIVED -> FindingCode.SCRIPT_ADDRESSES_KEEPALIVED;
+            case SCRIPT_USES_KEEPALIVED -> FindingCode.SCRIPT_USES_KEEPALIVED;
             default -> FindingCode.CONFIGURATION;
         };
     }
@@ -337,7 +337,7 @@ public final class HostFindings {
     /** Returns whether this host's agent created the finding with {@link #ofWarnings}. */
     public static boolean isLocalConfigWarning(Finding finding) {
         return switch (finding.code()) {
-            case CONFIGURATION, SCRIPT_FORCES_SWARM, SCRIPT_NOT_RUN, SCRIPT_ADDRESSES_KEEPALIVED ->
+            case CONFIGURATION, SCRIPT_FORCES_SWARM, SCRIPT_NOT_RUN, SCRIPT_USES_KEEPALIVED ->
                 !finding.remote() && finding.host().isPresent();
             default -> false;
         };
@@ -345,7 +345,7 @@ public final class HostFindings {
 
     /** Returns whether the finding is about a new service address whose service is probably still being deployed. */
     private boolean awaitsFirstContainer(Finding finding, World world) {
-        return finding.code() == FindingCode.ADDRESS_NOT_SERVED
+        return finding.code() == FindingCode.VIP_NOT_SERVED
                 && status.serviceRouters().stream()
                         .anyMatch(vrrp -> hasAddress(vrrp.spec(), finding.subject()) && isNewAndUnused(vrrp, world));
     }

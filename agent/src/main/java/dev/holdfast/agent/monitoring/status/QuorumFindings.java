@@ -77,7 +77,7 @@ final class QuorumFindings {
         return presence.findHealer().stream()
                 .filter(QuorumFindings::reportsObstacle)
                 .map(healer -> new Finding(
-                        FindingCode.REPAIR_REFUSED,
+                        FindingCode.REPAIR_BLOCKED,
                         Rules.FORCE.label(),
                         healer.name() + " does not repair the Swarm",
                         "The reason: " + planOf(healer).explanation() + ".",

@@ -29,10 +29,10 @@ final class Triage {
             FindingCode.DOCKER_DOWN,
             FindingCode.SWARM_NO_LEADER,
             FindingCode.SWARM_NODE_UNHEALTHY,
-            FindingCode.NETWORK_BROKEN,
+            FindingCode.OVERLAY_BROKEN,
             FindingCode.DOCKER_RULES_MISSING,
-            FindingCode.SERVICE_UNREACHED,
-            FindingCode.SERVICES_DEGRADED);
+            FindingCode.SERVICE_UNREACHABLE,
+            FindingCode.SERVICE_DEGRADED);
 
     /** How long a busy host may need to start its tasks after its return. */
     private static final Duration RETURN_TIME = Duration.ofMinutes(10);
@@ -60,7 +60,7 @@ final class Triage {
     /** Judges this host's findings. That needs the placement of the services, which its report does not carry. */
     static List<Finding> ofHost(List<Finding> findings, PlannedWork planned, Optional<World> world) {
         Triage triage = new Triage(planned, world);
-        boolean repairing = findings.stream().anyMatch(finding -> finding.code() == FindingCode.REPAIR_RUNNING);
+        boolean repairing = findings.stream().anyMatch(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS);
         Stream<Finding> judged = findings.stream()
                 .filter(finding -> !(repairing && SIDE_EFFECTS_OF_REPAIR.contains(finding.code())))
                 .filter(finding -> !triage.isPlanned(finding))
@@ -73,14 +73,14 @@ final class Triage {
         return RootCauses.group(findings.stream()
                 .filter(finding -> switch (finding.code()) {
                     // An operator who takes a host out of service accepts that an address may have no standby host.
-                    case NOBODY_TAKES_OVER -> !presence.hasPlannedWork();
+                    case NO_FAILOVER_TARGET -> !presence.hasPlannedWork();
                     // The subject is a host only if the Swarm itself has a leader.
                     case SWARM_NO_LEADER ->
                         presence.reports()
                                 .noneMatch(host ->
                                         host.maintenance() && host.node().equals(finding.subject()));
                     // A host that is cut off can't judge the others.
-                    case NODE_DOWN, NETWORK_BROKEN, OVERLAY_PACKETS_LOST, SERVICE_UNREACHED -> !presence.isCutOff();
+                    case NODE_DOWN, OVERLAY_BROKEN, OVERLAY_PACKETS_LOST, SERVICE_UNREACHABLE -> !presence.isCutOff();
                     default -> true;
                 })
                 // Another witness would not help a host that is cut off, nor would starting the managers.
@@ -97,8 +97,8 @@ final class Triage {
                 .map(TaskMap.Node::host)
                 .toList();
         return switch (finding.code()) {
-            case NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN -> planned.inMaintenance() || !silentNodes.isEmpty();
-            case NODE_DOWN, NETWORK_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST, RETURN_UNGUARDED ->
+            case NO_FAULT_TOLERANCE, SERVICES_UNKNOWN -> planned.inMaintenance() || !silentNodes.isEmpty();
+            case NODE_DOWN, OVERLAY_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST, NODE_RETURN_UNPROTECTED ->
                 silentNodes.contains(finding.subject());
             default -> false;
         };
@@ -112,14 +112,14 @@ final class Triage {
             return finding;
         }
         Optional<TaskMap.Service> service = taskMap.findService(finding.subject());
-        if (finding.code() != FindingCode.SERVICE_UNREACHED
+        if (finding.code() != FindingCode.SERVICE_UNREACHABLE
                 && service.filter(this::waitsForPlannedWork).isPresent()) {
             return finding.asNote().withRemedy(List.of());
         }
         // While a host reboots, services on other hosts may fail too, because they need one that waits for it.
         boolean hostReboots = !nodesOf(member -> planned.absent().contains(member.name()) && !member.maintenance())
                 .isEmpty();
-        boolean serves = finding.code() == FindingCode.SERVICES_DEGRADED
+        boolean serves = finding.code() == FindingCode.SERVICE_DEGRADED
                 && service.filter(taskMap::isRunning).isPresent()
                 && world.flatMap(ServiceHealth::of)
                         .filter(health -> health.keepsFailing(finding.subject()))
@@ -199,13 +199,13 @@ final class Triage {
             // These describe the reporting host's own Docker daemon, network or ports, whatever their scope is.
             case DOCKER_DOWN,
                     SWARM_NODE_UNHEALTHY,
-                    NETWORK_BROKEN,
-                    SERVICE_UNREACHED,
+                    OVERLAY_BROKEN,
+                    SERVICE_UNREACHABLE,
                     PORTS_UNREACHABLE,
-                    ADDRESS_UNUSABLE,
-                    HTTP_CLOSED -> true;
+                    VIP_UNUSABLE,
+                    HTTP_BIND_FAILED -> true;
             // Maintenance often ends with a restart, which this would prevent.
-            case CONFIGURATION_REFUSED -> false;
+            case CONFIGURATION_REJECTED -> false;
             // For the rest the scope decides: CLUSTER means that all hosts report one and the same problem.
             default -> code.scope() != FindingCode.Scope.CLUSTER;
         };

@@ -140,11 +140,11 @@ final class VrrpFindings {
                                 UnreachableReason.SLOW, UnreachableReason.ONE_WAY, UnreachableReason.NOT_UNDERSTOOD));
         if (group.membersIn(VrrpState.MASTER).size() == 1 && agents.size() > 1 && !mayHaveSuccessor) {
             add(
-                    FindingCode.NOBODY_TAKES_OVER,
+                    FindingCode.NO_FAILOVER_TARGET,
                     "Nobody would take over ",
                     group,
                     explainMissingSuccessor(group),
-                    Advice.remedy(FindingCode.NOBODY_TAKES_OVER));
+                    Advice.remedy(FindingCode.NO_FAILOVER_TARGET));
         }
     }
 

@@ -167,10 +167,10 @@ public record WhatIf(
     private static void addNotesOnCurrentProblems(ClusterReport cluster, Set<String> notes) {
         cluster.findings().forEach(finding -> {
             switch (finding.code()) {
-                case TWO_MASTERS, ADDRESS_CONFLICT, ADVERTS_REFUSED ->
+                case TWO_MASTERS, VIP_CONFLICT, ADVERTISEMENTS_REJECTED ->
                     notes.add(
                             "Some hosts don't hear each other now, so this forecast may be wrong. See: holdfast status");
-                case DATA_NOT_PINNED, HEALING_BLOCKED, CONTAINER_LIMITED ->
+                case SERVICE_NOT_PINNED, RECOVERY_BLOCKED, CONTAINER_LIMITED ->
                     notes.add(finding.text() + " To fix it: " + String.join("; ", finding.remedy()));
                 default -> {}
             }

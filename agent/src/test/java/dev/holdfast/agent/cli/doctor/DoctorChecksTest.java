@@ -136,10 +136,10 @@ class DoctorChecksTest {
             # capabilities, real-time scheduling configured, findings
             ffffffffffffffff, true,  ''
             803000,           true,  ''
-            3000,             true,  real-time-refused
+            3000,             true,  real-time-denied
             3000,             false, ''
             2000,             false, capability-missing
-            0,                true,  capability-missing capability-missing real-time-refused
+            0,                true,  capability-missing capability-missing real-time-denied
             """)
     void reportsMissingCapabilities(String hexBits, boolean realTime, String expected) {
         long effective = Long.parseUnsignedLong(hexBits, 16);

@@ -43,7 +43,7 @@ class AlertPolicyTest {
 
     private static final Fault NO_LEADER = problem(FindingCode.SWARM_NO_LEADER, "swarm");
     private static final Fault NO_MASTER_ERROR = problem(FindingCode.NO_MASTER, "vip");
-    private static final Fault UNPINNED_DATA_WARNING = problem(FindingCode.DATA_NOT_PINNED, "db");
+    private static final Fault UNPINNED_DATA_WARNING = problem(FindingCode.SERVICE_NOT_PINNED, "db");
 
     private final SimulatedCluster cluster = new SimulatedCluster();
 
@@ -70,7 +70,7 @@ class AlertPolicyTest {
 
     @Test
     void ignoresTransientWarning() {
-        cluster.run(TOO_SHORT_FOR_WARNING, problem(FindingCode.DATA_PINNED, "db"));
+        cluster.run(TOO_SHORT_FOR_WARNING, problem(FindingCode.TEMPORARY_PIN, "db"));
 
         assertThat(cluster.recover()).isEmpty();
     }
@@ -130,7 +130,7 @@ class AlertPolicyTest {
     void reportsRepairThatBeganBeforeTheFirstMessage() {
         cluster.run(5, poweredOff("a", "b"), NO_LEADER);
         cluster.history("c").recordForce();
-        cluster.run(90, poweredOff("a", "b"), problem(FindingCode.REPAIR_RUNNING, "c"));
+        cluster.run(90, poweredOff("a", "b"), problem(FindingCode.RECOVERY_IN_PROGRESS, "c"));
         cluster.run(300, poweredOff("a", "b"), nodeDown("a"), nodeDown("b"));
 
         recoverAndAssertMessages(
@@ -145,7 +145,7 @@ class AlertPolicyTest {
         // Swarm notices the loss. Of its three effects, only the outage of db deserves a second message.
         cluster.run(300, poweredOff("a"), nodeDown("a"), missingTasks("db"), waitsForDataNode("db"));
 
-        recoverAndAssertMessages(errorFrom("b", "a is down"), errorFrom("b", "waits-for-host"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("b", "a is down"), errorFrom("b", "data-host-unavailable"), resolvedFrom("a"));
     }
 
     @Test
@@ -170,9 +170,9 @@ class AlertPolicyTest {
 
     @Test
     void reportsServiceAddressWithoutContainer() {
-        cluster.run(ENOUGH_FOR_ANY_ALERT, problem(FindingCode.ADDRESS_NOT_SERVED, "dns"));
+        cluster.run(ENOUGH_FOR_ANY_ALERT, problem(FindingCode.VIP_NOT_SERVED, "dns"));
 
-        recoverAndAssertMessages(errorFrom("a", "address-not-served"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "vip-not-served"), resolvedFrom("a"));
     }
 
     @Test
@@ -189,9 +189,9 @@ class AlertPolicyTest {
 
     @Test
     void reportsLastingWarning() {
-        cluster.run(ENOUGH_FOR_ANY_ALERT, problemOn("c", FindingCode.DATA_NOT_PINNED, "db"));
+        cluster.run(ENOUGH_FOR_ANY_ALERT, problemOn("c", FindingCode.SERVICE_NOT_PINNED, "db"));
 
-        recoverAndAssertMessages(warningFrom("a", "data-not-pinned"), resolvedFrom("a"));
+        recoverAndAssertMessages(warningFrom("a", "service-not-pinned"), resolvedFrom("a"));
     }
 
     @Test
@@ -204,7 +204,7 @@ class AlertPolicyTest {
 
         // The first resolution is for the return of a, the second for the end of the warning.
         recoverAndAssertMessages(
-                warningFrom("a", "data-not-pinned"), errorFrom("b", "a is down"), resolvedFrom("a"), resolvedFrom("a"));
+                warningFrom("a", "service-not-pinned"), errorFrom("b", "a is down"), resolvedFrom("a"), resolvedFrom("a"));
     }
 
     @Test
@@ -287,9 +287,9 @@ class AlertPolicyTest {
     @Test
     void reportsWarningWhileHostStaysDown() {
         cluster.run(ENOUGH_FOR_ERROR, poweredOff("c"));
-        cluster.run(3000, poweredOff("c"), problemOn("a", FindingCode.REPAIR_REFUSED, "recover"));
+        cluster.run(3000, poweredOff("c"), problemOn("a", FindingCode.REPAIR_BLOCKED, "recover"));
 
-        recoverAndAssertMessages(errorFrom("a", "c is down"), warningFrom("a", "repair-refused"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "c is down"), warningFrom("a", "repair-blocked"), resolvedFrom("a"));
     }
 
     @Test
@@ -299,9 +299,9 @@ class AlertPolicyTest {
                 ENOUGH_FOR_ANY_ALERT,
                 poweredOff("c"),
                 nodeDown("c"),
-                problemOn("a", FindingCode.REPAIR_REFUSED, "recover"));
+                problemOn("a", FindingCode.REPAIR_BLOCKED, "recover"));
 
-        recoverAndAssertMessages(errorFrom("a", "c is down"), warningFrom("a", "repair-refused"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "c is down"), warningFrom("a", "repair-blocked"), resolvedFrom("a"));
     }
 
     @Test
@@ -310,9 +310,9 @@ class AlertPolicyTest {
                 ENOUGH_FOR_ANY_ALERT,
                 poweredOff("c"),
                 nodeDown("c"),
-                problem(FindingCode.NO_MANAGER_MAY_FAIL, "swarm"),
-                problem(FindingCode.DATA_PINNED, "db"),
-                problem(FindingCode.NODE_HELD_BACK, "c"));
+                problem(FindingCode.NO_FAULT_TOLERANCE, "swarm"),
+                problem(FindingCode.TEMPORARY_PIN, "db"),
+                problem(FindingCode.NODE_ON_HOLD, "c"));
 
         recoverAndAssertMessages(errorFrom("a", "c is down"), resolvedFrom("a"));
     }
@@ -393,7 +393,7 @@ class AlertPolicyTest {
                         "2 of 3 hosts are down",
                         "The Swarm is repaired, but db, job are not back",
                         "All is well again");
-        assertThat(messages.get(1).text()).contains("waits-for-host", "services-degraded");
+        assertThat(messages.get(1).text()).contains("data-host-unavailable", "service-degraded");
     }
 
     @Test
@@ -432,11 +432,11 @@ class AlertPolicyTest {
     }
 
     private static Fault missingTasks(String service) {
-        return problem(FindingCode.SERVICES_DEGRADED, service);
+        return problem(FindingCode.SERVICE_DEGRADED, service);
     }
 
     private static Fault waitsForDataNode(String service) {
-        return problem(FindingCode.WAITS_FOR_HOST, service);
+        return problem(FindingCode.DATA_HOST_UNAVAILABLE, service);
     }
 
     private static Fault nodeDown(String node) {

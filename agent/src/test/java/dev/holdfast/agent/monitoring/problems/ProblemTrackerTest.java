@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests when problems start and end on host "a", which gets a report every five seconds. */
 class ProblemTrackerTest {
 
-    private static final Finding CRASH = finding(FindingCode.SERVICES_DEGRADED, "web");
+    private static final Finding CRASH = finding(FindingCode.SERVICE_DEGRADED, "web");
 
     private final ProblemTracker tracker = new ProblemTracker();
     private final List<String> log = new ArrayList<>();
@@ -38,9 +38,9 @@ class ProblemTrackerTest {
 
     @ParameterizedTest
     @CsvSource({
-        "SERVICES_DEGRADED, 40, false", "SERVICES_DEGRADED, 45, true",
+        "SERVICE_DEGRADED, 40, false", "SERVICE_DEGRADED, 45, true",
         "HOOK_FAILED, 120, false", "HOOK_FAILED, 125, true",
-        "DATA_PINNED, 600, false"
+        "TEMPORARY_PIN, 600, false"
     })
     void firesAfterTheDelayOfItsSeverity(FindingCode code, int seconds, boolean fires) {
         assertThat(run(seconds, finding(code, "web")).firing()).hasSize(fires ? 1 : 0);
@@ -78,12 +78,12 @@ class ProblemTrackerTest {
 
         assertThat(log)
                 .containsExactly(
-                        "Problem: web fails. [services-degraded]",
-                        "Problem over, 30 s ago: web fails. [services-degraded]");
+                        "Problem: web fails. [service-degraded]",
+                        "Problem over, 30 s ago: web fails. [service-degraded]");
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"SWARM_NO_LEADER", "DOCKER_DOWN", "SERVICES_UNKNOWN", "REPAIR_RUNNING"})
+    @EnumSource(names = {"SWARM_NO_LEADER", "DOCKER_DOWN", "SERVICES_UNKNOWN", "RECOVERY_IN_PROGRESS"})
     void keepsAProblemThatCannotBeMeasured(FindingCode obstacle) {
         run(60, CRASH);
         Problems problems = run(600, finding(obstacle, Finding.SWARM));
@@ -94,7 +94,7 @@ class ProblemTrackerTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"CONFIGURATION_REFUSED", "HOOK_FAILED"})
+    @EnumSource(names = {"CONFIGURATION_REJECTED", "HOOK_FAILED"})
     void endsAProblemOfTheAgentWhileServicesStart(FindingCode code) {
         run(180, finding(code, "file"));
 
@@ -106,7 +106,7 @@ class ProblemTrackerTest {
     void keepsDockerDownWhileARepairHidesIt() {
         Finding dockerDown = finding(FindingCode.DOCKER_DOWN, "a");
         run(180, dockerDown);
-        Problems problems = run(120, finding(FindingCode.REPAIR_RUNNING, "a"));
+        Problems problems = run(120, finding(FindingCode.RECOVERY_IN_PROGRESS, "a"));
 
         assertThat(problems.firing()).extracting(Problem::key).contains(dockerDown.key());
     }
@@ -114,21 +114,21 @@ class ProblemTrackerTest {
     @Test
     void keepsAProblemThatAWorseOneHides() {
         run(60, CRASH.withOutage(true));
-        run(600, CRASH.withOutage(true), finding(FindingCode.WAITS_FOR_HOST, "web"));
+        run(600, CRASH.withOutage(true), finding(FindingCode.DATA_HOST_UNAVAILABLE, "web"));
 
-        assertThat(log).containsExactly("Problem: web fails. [services-degraded]");
+        assertThat(log).containsExactly("Problem: web fails. [service-degraded]");
     }
 
     @ParameterizedTest
-    @CsvSource({"SERVICE_UNREACHED, web", "SERVICES_DEGRADED, web", "NETWORK_BROKEN, b", "OVERLAY_PACKETS_LOST, b"})
+    @CsvSource({"SERVICE_UNREACHABLE, web", "SERVICE_DEGRADED, web", "OVERLAY_BROKEN, b", "OVERLAY_PACKETS_LOST, b"})
     void tellsAnOutageDespiteAnOpenProblem(FindingCode code, String subject) {
-        Finding outage = new Finding(FindingCode.SERVICE_UNREACHED, "web", "web is out", List.of()).withOutage(true);
+        Finding outage = new Finding(FindingCode.SERVICE_UNREACHABLE, "web", "web is out", List.of()).withOutage(true);
         run(60, finding(code, subject));
         log.clear();
 
         run(60, finding(code, subject), outage);
 
-        assertThat(log).containsExactly("Problem: web is out. [service-unreached]");
+        assertThat(log).containsExactly("Problem: web is out. [service-unreachable]");
     }
 
     @Test

@@ -113,11 +113,11 @@ class ClusterFindingsTest {
                         NO_FINDINGS),
                 argumentSet("no master", cluster(backup("a", 100), faulty("b", 90)), "no-master"),
                 argumentSet(
-                        "the only backup is in FAULT", cluster(master("a", 100), faulty("b", 90)), "nobody-takes-over"),
+                        "the only backup is in FAULT", cluster(master("a", 100), faulty("b", 90)), "no-failover-target"),
                 argumentSet(
                         "the only backup is unreachable",
                         cluster(master("a", 100), unreachable("b")),
-                        "host-unreachable nobody-takes-over"),
+                        "host-unreachable no-failover-target"),
                 argumentSet(
                         "one of two backups is unreachable",
                         cluster(master("a", 100), unreachable("b"), backup("c", 90)),
@@ -333,10 +333,10 @@ class ClusterFindingsTest {
     void blamesOtherNodesOnlyWhileItsOwnLinkIsUp(boolean linkDown, boolean blamed) throws Exception {
         ObjectNode self = backup("a", 100).put("address", "this host");
         self.withObject("/status").put("linkDown", linkDown).set("problems", JSON.readTree("""
-                [{"code": "network-broken", "severity": "error", "subject": "d", "title": "d is not in the overlay"}]"""));
+                [{"code": "overlay-broken", "severity": "error", "subject": "d", "title": "d is not in the overlay"}]"""));
 
         assertThat(Reports.cluster(cluster(self, unreachable("b"), unreachable("c")), NOW)
-                        .has(FindingCode.NETWORK_BROKEN))
+                        .has(FindingCode.OVERLAY_BROKEN))
                 .isEqualTo(blamed);
     }
 
@@ -465,7 +465,7 @@ class ClusterFindingsTest {
     @ParameterizedTest
     @CsvSource({
         "SWARM_NO_LEADER, false",
-        "SERVICES_DEGRADED, false",
+        "SERVICE_DEGRADED, false",
         "NODE_DOWN, false",
         "DOCKER_DOWN, true",
         "INSTANCE_FAULT, true"

@@ -47,10 +47,10 @@ class HostFindingsTest {
         assertThat(HostFindings.of(status))
                 .extracting(Finding::code)
                 .containsExactly(
-                        FindingCode.CONFIGURATION_REFUSED,
+                        FindingCode.CONFIGURATION_REJECTED,
                         FindingCode.SCRIPT_FORCES_SWARM,
                         FindingCode.HOOK_FAILED,
-                        FindingCode.HTTP_CLOSED);
+                        FindingCode.HTTP_BIND_FAILED);
     }
 
     @Test
@@ -151,7 +151,7 @@ class HostFindingsTest {
 
     @Test
     void maintenanceDoesNotExcuseAWrongConfiguration() {
-        Finding wrongFile = new Finding(FindingCode.CONFIGURATION_REFUSED, "file", "It is wrong", List.of());
+        Finding wrongFile = new Finding(FindingCode.CONFIGURATION_REJECTED, "file", "It is wrong", List.of());
         Finding dockerDown = new Finding(FindingCode.DOCKER_DOWN, "a", "Docker is down", List.of());
         PlannedWork maintenance = new PlannedWork(/* inMaintenance= */ true, List.of(), Set.of());
 

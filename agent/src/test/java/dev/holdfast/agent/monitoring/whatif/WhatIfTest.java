@@ -203,7 +203,7 @@ class WhatIfTest {
     @Test
     void warnsThatForecastMayBeWrongWhileAdvertsAreRefused() {
         assertThat(text(lose("a"))).doesNotContain("may be wrong");
-        cluster.withArray("/agents/0/status/problems").addObject().put("code", "adverts-refused");
+        cluster.withArray("/agents/0/status/problems").addObject().put("code", "advertisements-rejected");
 
         assertThat(text(lose("a"))).contains("may be wrong");
     }

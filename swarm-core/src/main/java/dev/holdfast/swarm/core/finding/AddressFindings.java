@@ -83,7 +83,7 @@ public final class AddressFindings {
                                     "docker inspect --format '{{json .State.Health}}' $(docker ps -qf health=unhealthy)   # there; shows why it fails")));
         } else if (noContainerCanServe && !agentJustStarted) {
             findings.add(new Finding(
-                    FindingCode.ADDRESS_NOT_SERVED,
+                    FindingCode.VIP_NOT_SERVED,
                     address,
                     "No container is ready for " + address,
                     List.of(
@@ -107,7 +107,7 @@ public final class AddressFindings {
             return Optional.empty();
         }
         return Optional.of(new Finding(
-                FindingCode.ADDRESS_CLAIMED_TWICE,
+                FindingCode.VIP_CLAIMED_TWICE,
                 address,
                 String.join(" and ", services) + " claim " + address + " but publish different ports",
                 "Clients reach only those on the host that holds it.",
@@ -120,7 +120,7 @@ public final class AddressFindings {
 
         if (router.kind() == Kind.UNUSABLE) {
             return Stream.of(new Finding(
-                    FindingCode.ADDRESS_UNUSABLE,
+                    FindingCode.VIP_UNUSABLE,
                     router.address(),
                     router.address() + " can't follow a label on " + host,
                     "Another instance has the address or its router id, or none has its IP version.",
@@ -157,7 +157,7 @@ public final class AddressFindings {
                 Claimant.parseAddresses(container.label()).stream().filter(allowed::contains);
         if (container.inherited()) {
             return claimedAddresses.map(address -> new Finding(
-                    FindingCode.ADDRESS_LABEL_MISPLACED,
+                    FindingCode.VIP_LABEL_MISPLACED,
                     name,
                     name + " does not get " + address,
                     "Its label holdfast.address comes from its image.",
@@ -184,7 +184,7 @@ public final class AddressFindings {
             remedy = "Under ports, write \"" + port + ":TARGET\" with no address in front, or with " + address;
         }
         return Optional.of(new Finding(
-                FindingCode.ADDRESS_NOT_PUBLISHED,
+                FindingCode.VIP_PORT_NOT_PUBLISHED,
                 container.service(),
                 "Clients can't reach " + container.service() + " on " + host + " at " + address,
                 problem + " published there.",
@@ -200,13 +200,13 @@ public final class AddressFindings {
     private static Finding notAllowed(String service, String address) {
         if (AdvertiseAddress.parseLiteral(address).isEmpty()) {
             return new Finding(
-                    FindingCode.ADDRESS_NOT_ALLOWED,
+                    FindingCode.VIP_NOT_ALLOWED,
                     service,
                     "The label holdfast.address of " + service + " is not an IP address",
                     List.of("Write it without a prefix length or a port, as in holdfast.address: 192.168.1.53"));
         }
         return new Finding(
-                FindingCode.ADDRESS_NOT_ALLOWED,
+                FindingCode.VIP_NOT_ALLOWED,
                 service,
                 service + " claims " + address + ", which is not allowed",
                 List.of("sudo holdfast address allow " + address + "   # if it is free; otherwise change the label"));
@@ -220,7 +220,7 @@ public final class AddressFindings {
                 return Stream.empty();
             }
             return Stream.of(new Finding(
-                    FindingCode.ADDRESS_LABEL_MISPLACED,
+                    FindingCode.VIP_LABEL_MISPLACED,
                     name,
                     name + " has holdfast.address under deploy.labels",
                     "Workers can't see it there.",
@@ -237,7 +237,7 @@ public final class AddressFindings {
             return labelFindings;
         }
         Finding hidesClients = new Finding(
-                FindingCode.ADDRESS_HIDES_CLIENT,
+                FindingCode.CLIENT_IP_HIDDEN,
                 name,
                 name + " has its own address, but an ingress port hides its clients' addresses",
                 ingressPortRemedies);

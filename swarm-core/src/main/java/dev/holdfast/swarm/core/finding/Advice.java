@@ -21,77 +21,77 @@ public final class Advice {
     public static String remedy(FindingCode code) {
         return switch (code) {
             case TWO_MASTERS -> "Allow IP protocol 112 between the hosts, and give them the same VRRP settings.";
-            case ADDRESS_CONFLICT ->
+            case VIP_CONFLICT ->
                 "Take the address off that device. If it is one of your hosts, allow IP protocol 112 between them.";
-            case ADVERTS_REFUSED ->
+            case ADVERTISEMENTS_REJECTED ->
                 "Give the sender the same settings and token, or another virtual router id if it is not your host.";
-            case ADVERTS_REWRITTEN -> "Exempt IP protocol 112 from NAT on each host.";
-            case ADVERTS_UNSIGNED ->
+            case ADVERTISEMENTS_REWRITTEN -> "Exempt IP protocol 112 from NAT on each host.";
+            case ADVERTISEMENTS_UNSIGNED ->
                 "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have the token.";
             case NO_MASTER -> "Repair the failing check or interface on at least one host.";
-            case NOBODY_TAKES_OVER -> "Bring a second host into service for this address.";
+            case NO_FAILOVER_TARGET -> "Bring a second host into service for this address.";
             case INSTANCE_FAULT -> "Repair that check or interface. The host then takes part again by itself.";
             case CLOCK_SKEW -> "sudo timedatectl set-ntp true   # on all hosts.";
-            case CONFIGURATION, CONFIGURATION_REFUSED -> "Correct the configuration file, and reload it.";
-            case CONTAINER_UNFIT, CONTAINER_LIMITED -> "Start that container anew, with the flags of the README.";
+            case CONFIGURATION, CONFIGURATION_REJECTED -> "Correct the configuration file, and reload it.";
+            case CONTAINER_MISCONFIGURED, CONTAINER_LIMITED -> "Start that container anew, with the flags of the README.";
             case HOOK_FAILED ->
                 "journalctl -u holdfast | grep hook   # on that host; then correct or remove the script.";
-            case SCRIPT_FORCES_SWARM, SCRIPT_ADDRESSES_KEEPALIVED -> "Correct or remove that script.";
+            case SCRIPT_FORCES_SWARM, SCRIPT_USES_KEEPALIVED -> "Correct or remove that script.";
             case ALERTS_FAILING ->
                 "Check that the receiver runs and that its setting is right. Then try it with sudo holdfast alerts test.";
             case ALERTS_MISSING ->
                 "Give all hosts a URL with sudo holdfast set alerts URL, or copy alerts.command into the file of each.";
             case HOST_NOT_JOINED ->
                 "Install Holdfast there and let it join. If it is gone for good, remove it from the Swarm and from the configuration.";
-            case HTTP_CLOSED ->
+            case HTTP_BIND_FAILED ->
                 "sudo ss -ltnp   # on that host; free the port of http.listen, usually 9651, or choose another.";
             case HOST_SLOW -> "Find out what keeps that host busy, for example with top.";
             case SWARM_NO_LEADER -> "Start the managers that are down, or repair the network between them.";
             case TWO_LEADERS ->
                 "Change nothing in the Swarm. If it stays split, make the smaller half leave and join the other.";
-            case NO_MANAGER_MAY_FAIL -> "Add a manager with docker node promote, or bring back one that is missing.";
-            case CHANGES_MAY_BE_DROPPED -> "Repair the network before you change anything in the Swarm.";
-            case CHANGES_DROPPED -> "Deploy those changes again, then dismiss this notice.";
-            case QUORUM_OVERRULED, FORCED_BY_OTHERS -> "Check that your latest changes to the Swarm are still there.";
+            case NO_FAULT_TOLERANCE -> "Add a manager with docker node promote, or bring back one that is missing.";
+            case SPLIT_BRAIN_RISK -> "Repair the network before you change anything in the Swarm.";
+            case CHANGES_DISCARDED -> "Deploy those changes again, then dismiss this notice.";
+            case FORCED_DESPITE_QUORUM, FORCED_EXTERNALLY -> "Check that your latest changes to the Swarm are still there.";
             case DOCKER_DOWN -> "Start Docker on that host.";
             case SWARM_NODE_UNHEALTHY -> "Repair that host's Swarm node, or make it join again.";
             case NODE_DOWN -> "Start that host and its Docker, and check that it reaches the managers on port 2377.";
             case DUPLICATE_NAME ->
                 "On the copy, stop Holdfast, change the host name and delete /var/lib/holdfast. Then let it join with --force.";
             case NODE_NOT_REMOVED -> "Demote and remove that node on a manager.";
-            case NETWORK_BROKEN ->
+            case OVERLAY_BROKEN ->
                 "If that host is up, allow ports 7946 (TCP and UDP) and 4789 (UDP) between the hosts. If they are open, restart Docker on that host.";
             case DOCKER_RULES_MISSING -> "Restart Docker on that host.";
             case OVERLAY_PACKETS_LOST ->
                 "Run sudo holdfast doctor on that host: it prints the command that lets them pass.";
             case SUBNET_OVERLAP -> "Make that network anew, with another subnet.";
-            case SERVICES_DEGRADED -> "Find out what keeps its tasks from running.";
-            case SERVICE_UNREACHED, PORTS_UNREACHABLE ->
+            case SERVICE_DEGRADED -> "Find out what keeps its tasks from running.";
+            case SERVICE_UNREACHABLE, PORTS_UNREACHABLE ->
                 "Check that the service listens on its port, and that no firewall blocks it.";
             case PORT_UNUSED -> "If that is intended, remove the port with docker service update --publish-rm.";
-            case DATA_PINNED -> "Nothing: this ends by itself.";
-            case RETURN_UNGUARDED ->
+            case TEMPORARY_PIN -> "Nothing: this ends by itself.";
+            case NODE_RETURN_UNPROTECTED ->
                 "Pause that node before it returns, and make it active once its old tasks have ended.";
             case VOLUME_SHARED ->
                 "Check that service's log and its latest writes. If they are damaged, restore a backup.";
-            case WAITS_FOR_HOST -> "Switch on the host that has the data.";
-            case DATA_NOT_PINNED ->
+            case DATA_HOST_UNAVAILABLE -> "Switch on the host that has the data.";
+            case SERVICE_NOT_PINNED ->
                 "Run sudo holdfast pin --all on a manager, and decide about those that it leaves out.";
             case PIN_NOT_IN_STACK_FILE -> "Add the lines that sudo holdfast pin prints on a manager, and deploy.";
             case DATA_LEFT_BEHIND -> "Tie the service to the host that has its data, with a placement constraint.";
             case PORT_NOT_AT_VIP -> "Make the service global, or give it an address of its own.";
-            case ADDRESS_NOT_SERVED -> "Start a healthy container with that address in its holdfast.address label.";
+            case VIP_NOT_SERVED -> "Start a healthy container with that address in its holdfast.address label.";
             case HEALTH_CHECK_FAILS -> "Repair the service, or its health check if the service works.";
-            case ADDRESS_NOT_PUBLISHED -> "Publish the container's ports on all addresses, and deploy again.";
-            case ADDRESS_NOT_ALLOWED -> "Allow the address, or correct the label.";
-            case ADDRESS_LABEL_MISPLACED, ADDRESS_CLAIMED_TWICE ->
+            case VIP_PORT_NOT_PUBLISHED -> "Publish the container's ports on all addresses, and deploy again.";
+            case VIP_NOT_ALLOWED -> "Allow the address, or correct the label.";
+            case VIP_LABEL_MISPLACED, VIP_CLAIMED_TWICE ->
                 "Correct the label holdfast.address, and deploy again.";
-            case ADDRESS_HIDES_CLIENT -> "Publish its ports with mode: host.";
-            case REPAIR_REFUSED, HEALING_BLOCKED -> "Remove that obstacle. Holdfast then goes on by itself.";
+            case CLIENT_IP_HIDDEN -> "Publish its ports with mode: host.";
+            case REPAIR_BLOCKED, RECOVERY_BLOCKED -> "Remove that obstacle. Holdfast then goes on by itself.";
             case RESTART_PENDING -> "Not urgent: restart Docker on that host once all managers are back.";
-            case ADDRESS_UNUSABLE -> "Remove the address, and allow it again on that host.";
+            case VIP_UNUSABLE -> "Remove the address, and allow it again on that host.";
             case SCRIPT_NOT_RUN -> "Remove the force from that hook: Holdfast repairs the Swarm itself.";
-            case AGENT_NOT_UNDERSTOOD -> "Install the same version of Holdfast on all hosts.";
+            case AGENT_INCOMPATIBLE -> "Install the same version of Holdfast on all hosts.";
             case NO_TOKEN -> "Create a token on one host, and let the others join.";
             case CHECK_FAILED ->
                 "This is a bug in Holdfast. Please report it, with the output of journalctl -u holdfast.";

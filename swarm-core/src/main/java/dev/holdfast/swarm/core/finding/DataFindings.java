@@ -162,7 +162,7 @@ public final class DataFindings {
                         && !node.isCordoned()
                         && Writers.of(world).existOn(node))
                 .map(node -> new Finding(
-                        FindingCode.RETURN_UNGUARDED,
+                        FindingCode.NODE_RETURN_UNPROTECTED,
                         taskMap.hostOf(node.id()),
                         "When " + node.name() + " returns, two tasks may share a volume",
                         "These may still run there: "
@@ -181,7 +181,7 @@ public final class DataFindings {
                         || PlacementFindings.findLiveNode(taskMap.hostOf(node.id()), taskMap)
                                 .isEmpty())
                 .map(node -> new Finding(
-                        FindingCode.NODE_HELD_BACK,
+                        FindingCode.NODE_ON_HOLD,
                         node.name(),
                         "Holdfast has " + (node.isDrainedByHoldfast() ? "drained " : "paused ") + node.name(),
                         "That lasts until its old tasks have ended, so that no volume gets two writers.",
@@ -226,7 +226,7 @@ public final class DataFindings {
                 ? "sudo holdfast pin " + String.join(" ", names)
                         + "   # or label what may start empty holdfast.data=movable"
                 : "sudo holdfast pin --all";
-        return Optional.of(new Finding(FindingCode.DATA_NOT_PINNED, subject, title, detail, remedy));
+        return Optional.of(new Finding(FindingCode.SERVICE_NOT_PINNED, subject, title, detail, remedy));
     }
 
     private static Optional<Finding> checkStackFiles(TaskMap taskMap) {

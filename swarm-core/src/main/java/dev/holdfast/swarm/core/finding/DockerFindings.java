@@ -112,7 +112,7 @@ final class DockerFindings {
                 world.nodes().stream().filter(SwarmNode::isManagerByRole).count();
         if (managers < 3) {
             return List.of(new Finding(
-                            FindingCode.NO_MANAGER_MAY_FAIL,
+                            FindingCode.NO_FAULT_TOLERANCE,
                             Finding.SWARM,
                             managers == 2 ? "The Swarm has only two managers" : "The Swarm has only one manager",
                             managers == 2
@@ -126,7 +126,7 @@ final class DockerFindings {
             return List.of();
         }
         Finding finding = new Finding(
-                FindingCode.NO_MANAGER_MAY_FAIL,
+                FindingCode.NO_FAULT_TOLERANCE,
                 Finding.SWARM,
                 "No manager of the Swarm may fail now",
                 quorum.requiredVotes() + " of " + quorum.members() + " are needed, and no more are reachable.",

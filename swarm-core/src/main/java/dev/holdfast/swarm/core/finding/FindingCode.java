@@ -11,17 +11,17 @@ public enum FindingCode implements LabelledEnum {
     /** Two or more hosts are MASTER for the same VIP. */
     TWO_MASTERS(Severity.ERROR),
     /** Another device on the network answers for a VIP that this host owns. */
-    ADDRESS_CONFLICT(Severity.ERROR, Scope.HOST),
+    VIP_CONFLICT(Severity.ERROR, Scope.HOST),
     /** This host rejects another sender's VRRP advertisements, so both may own the VIP. */
-    ADVERTS_REFUSED(Severity.ERROR, Scope.HOST),
+    ADVERTISEMENTS_REJECTED(Severity.ERROR, Scope.HOST),
     /** The hosts share a cluster token, but still accept unsigned VRRP advertisements from any device. */
-    ADVERTS_UNSIGNED(Severity.WARNING),
+    ADVERTISEMENTS_UNSIGNED(Severity.WARNING),
     /** Another host's VRRP advertisements are rejected, most likely because NAT rewrites their source address. */
-    ADVERTS_REWRITTEN(Severity.ERROR, Scope.HOST),
+    ADVERTISEMENTS_REWRITTEN(Severity.ERROR, Scope.HOST),
     /** No host owns the VIP. */
     NO_MASTER(Severity.ERROR),
     /** No other host could take over the VIP if its MASTER failed. */
-    NOBODY_TAKES_OVER(Severity.WARNING),
+    NO_FAILOVER_TARGET(Severity.WARNING),
     /** A VRRP instance is in the FAULT state, so this host cannot own its VIPs. */
     INSTANCE_FAULT(Severity.WARNING, Scope.HOST),
     /** A host in the cluster is down or isolated, or its agent does not answer. */
@@ -29,7 +29,7 @@ public enum FindingCode implements LabelledEnum {
     /** A host's heartbeats arrive, but its agent does not answer status requests in time. */
     HOST_SLOW(Severity.WARNING),
     /** This version cannot read another agent's reports, which blocks recovery if that agent is on a manager. */
-    AGENT_NOT_UNDERSTOOD(Severity.WARNING),
+    AGENT_INCOMPATIBLE(Severity.WARNING),
     /** The Swarm or the configuration lists a host whose agent has not joined the cluster. */
     HOST_NOT_JOINED(Severity.WARNING),
     /** A host is in maintenance, and some services cannot run on any other host. */
@@ -45,9 +45,9 @@ public enum FindingCode implements LabelledEnum {
     /** {@code holdfast doctor} found a configuration on this host, but no running agent. */
     AGENT_NOT_RUNNING(Severity.ERROR),
     /** This host could not perform a quorum recovery if one were needed. */
-    HEALING_BLOCKED(Severity.WARNING, Scope.HOST),
+    RECOVERY_BLOCKED(Severity.WARNING, Scope.HOST),
     /** A person or a script forced a new cluster without Holdfast within the last 24 hours. */
-    FORCED_BY_OTHERS(Severity.WARNING),
+    FORCED_EXTERNALLY(Severity.WARNING),
     /** Docker has not been restarted since a forced recovery, so it could force a new cluster again by itself. */
     RESTART_PENDING(Severity.WARNING),
     /** The Swarm has several managers, but this agent has no cluster token to communicate with their agents. */
@@ -55,11 +55,11 @@ public enum FindingCode implements LabelledEnum {
     /** The clocks of two hosts differ by more than a few seconds. */
     CLOCK_SKEW(Severity.WARNING),
     /** The configuration file is invalid or cannot be applied, so the agent keeps its previous configuration. */
-    CONFIGURATION_REFUSED(Severity.ERROR, Scope.HOST),
+    CONFIGURATION_REJECTED(Severity.ERROR, Scope.HOST),
     /** The configuration is valid, but a setting does not fit this host or the other hosts. */
     CONFIGURATION(Severity.WARNING, Scope.HOST),
     /** Holdfast cannot run in its container, which lacks a required option or is a Swarm task. */
-    CONTAINER_UNFIT(Severity.ERROR, Scope.HOST),
+    CONTAINER_MISCONFIGURED(Severity.ERROR, Scope.HOST),
     /** Holdfast's container lacks an option or a mount that quorum recovery needs. */
     CONTAINER_LIMITED(Severity.WARNING, Scope.HOST),
     /** A configured script forces a new cluster, which can break a healthy Swarm. */
@@ -67,7 +67,7 @@ public enum FindingCode implements LabelledEnum {
     /** The agent skips a hook, because the hook would force a new cluster. */
     SCRIPT_NOT_RUN(Severity.WARNING, Scope.HOST),
     /** A script or tracker still starts, stops or checks for keepalived, so it no longer works as intended. */
-    SCRIPT_ADDRESSES_KEEPALIVED(Severity.ERROR, Scope.HOST),
+    SCRIPT_USES_KEEPALIVED(Severity.ERROR, Scope.HOST),
     /** A hook failed the last time it ran. */
     HOOK_FAILED(Severity.WARNING, Scope.HOST),
     /** This host's most recent attempt to deliver a notification failed. */
@@ -77,19 +77,19 @@ public enum FindingCode implements LabelledEnum {
     /** A host's configuration file overrides the cluster-wide policy, witnesses or alert URL. */
     SETTING_DIFFERS(Severity.WARNING),
     /** The agent cannot listen on the HTTP port for the status page and the metrics. */
-    HTTP_CLOSED(Severity.WARNING),
+    HTTP_BIND_FAILED(Severity.WARNING),
     /** The Swarm has no leader, so it cannot start or reschedule tasks. */
     SWARM_NO_LEADER(Severity.ERROR),
     /** A host is forcing a new cluster, or is restarting Docker to complete that recovery. */
-    REPAIR_RUNNING(Severity.NOTE),
+    RECOVERY_IN_PROGRESS(Severity.NOTE),
     /** Two managers each claim to be the leader of the same Swarm (split-brain). */
     TWO_LEADERS(Severity.ERROR),
     /** A manager across a network partition may force a new cluster, which would discard changes made on this side. */
-    CHANGES_MAY_BE_DROPPED(Severity.WARNING),
+    SPLIT_BRAIN_RISK(Severity.WARNING),
     /** A manager forced a new cluster while the other managers still had a quorum (split-brain). */
-    QUORUM_OVERRULED(Severity.WARNING),
+    FORCED_DESPITE_QUORUM(Severity.WARNING),
     /** After a forced recovery, Docker discarded changes that the other managers had made to the Swarm. */
-    CHANGES_DROPPED(Severity.ERROR),
+    CHANGES_DISCARDED(Severity.ERROR),
 
     /** Docker is stopped or does not respond, or the agent lacks permission to use its socket. */
     DOCKER_DOWN(Severity.ERROR),
@@ -98,7 +98,7 @@ public enum FindingCode implements LabelledEnum {
     /** The Swarm's leader receives no heartbeats from a node. */
     NODE_DOWN(Severity.ERROR),
     /** The overlay networks do not work on a node, or do not connect it to the other nodes. */
-    NETWORK_BROKEN(Severity.ERROR),
+    OVERLAY_BROKEN(Severity.ERROR),
     /** Docker's firewall rules are missing on a host, usually because its firewall was reloaded. */
     DOCKER_RULES_MISSING(Severity.ERROR),
     /** Overlay network traffic is being dropped between two hosts. */
@@ -106,27 +106,27 @@ public enum FindingCode implements LabelledEnum {
     /** The subnet of an overlay network overlaps with the hosts' own network. */
     SUBNET_OVERLAP(Severity.ERROR),
     /** A service is running, but cannot be reached at its published port or by its name. */
-    SERVICE_UNREACHED(Severity.ERROR),
+    SERVICE_UNREACHABLE(Severity.ERROR),
     /** A published port refuses connections on all hosts, but its service answers on another port or uses UDP. */
     PORT_UNUSED(Severity.NOTE),
     /** A service is running fewer tasks than it should, or its tasks keep failing. */
-    SERVICES_DEGRADED(Severity.ERROR),
+    SERVICE_DEGRADED(Severity.ERROR),
     /** Tasks are still starting or have not been checked yet, which delays the "resolved" notification. */
     SERVICES_UNKNOWN(Severity.NOTE),
     /** A stateful service is not pinned to its host, so a reboot, crash or update could start it without its data. */
-    DATA_NOT_PINNED(Severity.WARNING),
+    SERVICE_NOT_PINNED(Severity.WARNING),
     /** You pinned a service, but the next deploy removes the constraint unless you add it to the stack file. */
     PIN_NOT_IN_STACK_FILE(Severity.NOTE),
     /** Holdfast has temporarily pinned a service to the host that has its data, until a repair is complete. */
-    DATA_PINNED(Severity.NOTE),
+    TEMPORARY_PIN(Severity.NOTE),
     /** Holdfast has paused or drained a node until its old tasks have stopped, so that no volume has two writers. */
-    NODE_HELD_BACK(Severity.NOTE),
+    NODE_ON_HOLD(Severity.NOTE),
     /** A node with local data is down, and the {@code observe} policy keeps Holdfast from pausing it. */
-    RETURN_UNGUARDED(Severity.WARNING),
+    NODE_RETURN_UNPROTECTED(Severity.WARNING),
     /** Within the last hour, a task started on a volume that the previous task was still using. */
     VOLUME_SHARED(Severity.ERROR),
     /** A stateful service is down, because the host that has its data is unavailable. */
-    WAITS_FOR_HOST(Severity.ERROR),
+    DATA_HOST_UNAVAILABLE(Severity.ERROR),
     /** Swarm moved a stateful service to another host, and some of its data stayed behind. */
     DATA_LEFT_BEHIND(Severity.ERROR),
     /** A port that is published in host mode does not answer on the host that owns the VIP. */
@@ -134,21 +134,21 @@ public enum FindingCode implements LabelledEnum {
     /** A host leaves a VIP to another host, because its own container's ports do not answer. */
     PORTS_UNREACHABLE(Severity.WARNING),
     /** A {@code holdfast.address} label names an IP address that has not been allowed, or is malformed. */
-    ADDRESS_NOT_ALLOWED(Severity.WARNING),
+    VIP_NOT_ALLOWED(Severity.WARNING),
     /** The {@code holdfast.address} label is on the service or the image instead of on the containers. */
-    ADDRESS_LABEL_MISPLACED(Severity.WARNING),
+    VIP_LABEL_MISPLACED(Severity.WARNING),
     /** A service with its own VIP uses the ingress routing mesh, which hides its clients' IP addresses. */
-    ADDRESS_HIDES_CLIENT(Severity.WARNING),
+    CLIENT_IP_HIDDEN(Severity.WARNING),
     /** A container claims a service VIP, but does not publish its main port at that VIP. */
-    ADDRESS_NOT_PUBLISHED(Severity.WARNING),
+    VIP_PORT_NOT_PUBLISHED(Severity.WARNING),
     /** Several services claim the same service VIP, but publish different ports. */
-    ADDRESS_CLAIMED_TWICE(Severity.WARNING),
+    VIP_CLAIMED_TWICE(Severity.WARNING),
     /** A service VIP is allowed, but no container is ready to serve it. */
-    ADDRESS_NOT_SERVED(Severity.ERROR),
+    VIP_NOT_SERVED(Severity.ERROR),
     /** Every container of a service VIP fails its health check, and one of them keeps the VIP as a last resort. */
     HEALTH_CHECK_FAILS(Severity.ERROR),
     /** This host cannot create the VRRP instance for a service VIP. */
-    ADDRESS_UNUSABLE(Severity.WARNING),
+    VIP_UNUSABLE(Severity.WARNING),
     /** The configuration file does not exist. */
     CONFIGURATION_MISSING(Severity.ERROR, Scope.DOCTOR),
     /** The configuration file contains a VRRP password and is readable by every user. */
@@ -178,7 +178,7 @@ public enum FindingCode implements LabelledEnum {
     /** A kernel setting (sysctl) keeps the VIP from working. */
     KERNEL_SETTING(Severity.ERROR, Scope.DOCTOR),
     /** systemd-networkd removes the VIP from the interface whenever it restarts. */
-    NETWORKD_REMOVES_ADDRESS(Severity.WARNING, Scope.DOCTOR),
+    NETWORKD_REMOVES_VIP(Severity.WARNING, Scope.DOCTOR),
     /** Another router on the same network segment uses the same virtual router ID for other IP addresses. */
     VRID_IN_USE(Severity.ERROR, Scope.DOCTOR),
     /** keepalived runs the same virtual router on this host, or will do so after the next boot. */
@@ -186,20 +186,20 @@ public enum FindingCode implements LabelledEnum {
     /** Docker is installed or required by the configuration, but its socket does not exist. */
     DOCKER_SOCKET_MISSING(Severity.WARNING, Scope.DOCTOR),
     /** The current user lacks permission to use Docker's socket, or no daemon is listening on it. */
-    DOCKER_SOCKET_REFUSED(Severity.ERROR, Scope.DOCTOR),
+    DOCKER_SOCKET_INACCESSIBLE(Severity.ERROR, Scope.DOCTOR),
 
     /** The process lacks a Linux capability that the agent requires. */
     CAPABILITY_MISSING(Severity.ERROR, Scope.DOCTOR),
     /** Real-time scheduling is enabled, but the process lacks {@code CAP_SYS_NICE}. */
-    REAL_TIME_REFUSED(Severity.WARNING, Scope.DOCTOR),
+    REAL_TIME_DENIED(Severity.WARNING, Scope.DOCTOR),
     /** Holdfast has detected a fault, but a safety check or a setting keeps it from making the repair. */
-    REPAIR_REFUSED(Severity.WARNING, Scope.HOST),
+    REPAIR_BLOCKED(Severity.WARNING, Scope.HOST),
     /** An internal error occurred in one of the agent's checks or background tasks. */
     CHECK_FAILED(Severity.ERROR),
     /** Another host reported a finding that only a newer version of Holdfast recognizes. */
     OTHER(Severity.WARNING),
     /** The Swarm has no fault tolerance: it loses its quorum if one more manager fails. */
-    NO_MANAGER_MAY_FAIL(Severity.WARNING);
+    NO_FAULT_TOLERANCE(Severity.WARNING);
 
     /** The severity of a finding, the most severe first. */
     public enum Severity implements LabelledEnum {
@@ -235,7 +235,7 @@ public enum FindingCode implements LabelledEnum {
 
     /** Returns whether the subject is a service that does not work, or only in part. */
     public boolean isServiceFault() {
-        return this == SERVICES_DEGRADED || this == SERVICE_UNREACHED || this == WAITS_FOR_HOST;
+        return this == SERVICE_DEGRADED || this == SERVICE_UNREACHABLE || this == DATA_HOST_UNAVAILABLE;
     }
 
     public Scope scope() {

@@ -53,7 +53,7 @@ public final class Findings {
         if (Recovery.isHealing(world)) {
 
             findings.add(new Finding(
-                    FindingCode.REPAIR_RUNNING,
+                    FindingCode.RECOVERY_IN_PROGRESS,
                     Finding.SWARM,
                     host + " is repairing the Swarm",
                     "That restarts Docker and the services there.",
@@ -73,7 +73,7 @@ public final class Findings {
             return Optional.empty();
         }
         return Optional.of(new Finding(
-                FindingCode.REPAIR_REFUSED,
+                FindingCode.REPAIR_BLOCKED,
                 rule.label(),
                 "Holdfast leaves a repair on " + host + " to you",
                 "The reason: " + plan.explanation() + ".",
@@ -83,7 +83,7 @@ public final class Findings {
     /** Returns the steps for a manual rejoin if this host lacks a valid join token, and generic advice otherwise. */
     private static List<String> remedy(Reason reason, World world) {
         if (reason != Reason.JOIN_TOKEN_ROTATED && reason != Reason.JOIN_TOKEN_MISSING) {
-            return List.of(Advice.remedy(FindingCode.REPAIR_REFUSED));
+            return List.of(Advice.remedy(FindingCode.REPAIR_BLOCKED));
         }
         String nodeId =
                 world.persistentState().nodeRoles().ownNode().map(OwnNode::id).orElse("NODE");

@@ -60,7 +60,7 @@ public final class ForceFindings {
                     && world.persistentState().everInSwarm();
             if (mayHaveToHeal || blocksAllRepairs) {
                 findings.add(new Finding(
-                        FindingCode.HEALING_BLOCKED,
+                        FindingCode.RECOVERY_BLOCKED,
                         blocker.reasonLabel(),
                         host + " could not heal the Swarm if it had to",
                         "The reason: " + blocker.explanation() + ".",
@@ -75,7 +75,7 @@ public final class ForceFindings {
         return world.result(new Query.CheckStorage())
                 .filter(disk -> disk.state() == StorageStatus.State.ON_RESERVE)
                 .map(disk -> new Finding(
-                        FindingCode.HEALING_BLOCKED,
+                        FindingCode.RECOVERY_BLOCKED,
                         Reason.STATE_NOT_SAVED.label(),
                         "The disk of " + host + " is full",
                         disk.detail() + ". Healing ends when the journal's reserve is used up.",
@@ -88,7 +88,7 @@ public final class ForceFindings {
                 .foreignForce()
                 .filter(force -> cutoff.isBefore(force.noticedAt()))
                 .map(force -> new Finding(
-                        FindingCode.FORCED_BY_OTHERS,
+                        FindingCode.FORCED_EXTERNALLY,
                         force.host(),
                         "A new cluster was forced on " + force.host() + ", but not by Holdfast",
                         "Seen: " + force.describe() + ".",

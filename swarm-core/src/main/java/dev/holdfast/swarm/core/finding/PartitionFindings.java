@@ -55,7 +55,7 @@ public final class PartitionFindings {
                 .toList();
         return Optional.of(
                 new Finding(
-                        FindingCode.CHANGES_MAY_BE_DROPPED,
+                        FindingCode.SPLIT_BRAIN_RISK,
                         Finding.SWARM,
                         "The network may be split",
                         "The managers have a quorum, but have lost " + Manager.displayNames(lostManagers)
@@ -98,7 +98,7 @@ public final class PartitionFindings {
                     ? "What Docker has dropped is not known yet."
                     : "No change of theirs is missing.";
             return new Finding(
-                    FindingCode.QUORUM_OVERRULED,
+                    FindingCode.FORCED_DESPITE_QUORUM,
                     Finding.SWARM,
                     "A living quorum was overruled",
                     cause + outcome,
@@ -118,7 +118,7 @@ public final class PartitionFindings {
         int unlisted = superseded.droppedCount().orElseThrow() - dropped.size();
         String changes = dropped.stream().map(DroppedChange::describe).collect(Collectors.joining(", "));
         return new Finding(
-                FindingCode.CHANGES_DROPPED,
+                FindingCode.CHANGES_DISCARDED,
                 Finding.SWARM,
                 "Changes to the Swarm were lost in a repair",
                 cause + "Docker has dropped: " + changes + (unlisted > 0 ? " and " + unlisted + " more." : "."),

@@ -71,7 +71,7 @@ final class PlacementFindings {
 
     private static Finding pinnedFinding(SwarmService spec) {
         return new Finding(
-                FindingCode.DATA_PINNED,
+                FindingCode.TEMPORARY_PIN,
                 spec.name(),
                 "Holdfast has pinned " + spec.name() + " to " + spec.labels().get(SwarmService.PIN_LABEL),
                 "That keeps it with its data until the repair is over, and costs its docker service rollback. A docker stack deploy removes the pin too early.",
@@ -106,7 +106,7 @@ final class PlacementFindings {
                     " Holdfast has pinned it there, which costs its docker service rollback. A docker stack deploy removes the pin.";
         }
         return new Finding(
-                FindingCode.WAITS_FOR_HOST, spec.name(), spec.name() + " waits for " + dataHost, text, remedy);
+                FindingCode.DATA_HOST_UNAVAILABLE, spec.name(), spec.name() + " waits for " + dataHost, text, remedy);
     }
 
     /** Reports a service that is back with its original data, but has written to another host's volume meanwhile. */

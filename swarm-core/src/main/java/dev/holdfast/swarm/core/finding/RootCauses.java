@@ -1,43 +1,43 @@
 package dev.holdfast.swarm.core.finding;
 
-import static dev.holdfast.swarm.core.finding.FindingCode.ADDRESS_CONFLICT;
-import static dev.holdfast.swarm.core.finding.FindingCode.ADDRESS_LABEL_MISPLACED;
-import static dev.holdfast.swarm.core.finding.FindingCode.ADDRESS_NOT_SERVED;
-import static dev.holdfast.swarm.core.finding.FindingCode.ADVERTS_REFUSED;
-import static dev.holdfast.swarm.core.finding.FindingCode.ADVERTS_REWRITTEN;
-import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_DROPPED;
-import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_MAY_BE_DROPPED;
-import static dev.holdfast.swarm.core.finding.FindingCode.DATA_PINNED;
+import static dev.holdfast.swarm.core.finding.FindingCode.VIP_CONFLICT;
+import static dev.holdfast.swarm.core.finding.FindingCode.VIP_LABEL_MISPLACED;
+import static dev.holdfast.swarm.core.finding.FindingCode.VIP_NOT_SERVED;
+import static dev.holdfast.swarm.core.finding.FindingCode.ADVERTISEMENTS_REJECTED;
+import static dev.holdfast.swarm.core.finding.FindingCode.ADVERTISEMENTS_REWRITTEN;
+import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_DISCARDED;
+import static dev.holdfast.swarm.core.finding.FindingCode.SPLIT_BRAIN_RISK;
+import static dev.holdfast.swarm.core.finding.FindingCode.TEMPORARY_PIN;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_RULES_MISSING;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_MISSING;
-import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_REFUSED;
+import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_INACCESSIBLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.DUPLICATE_NAME;
 import static dev.holdfast.swarm.core.finding.FindingCode.FIREWALL_DROPS;
-import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_BY_OTHERS;
-import static dev.holdfast.swarm.core.finding.FindingCode.HEALING_BLOCKED;
+import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_EXTERNALLY;
+import static dev.holdfast.swarm.core.finding.FindingCode.RECOVERY_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_NOT_JOINED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
 import static dev.holdfast.swarm.core.finding.FindingCode.LARGE_PACKETS_LOST;
-import static dev.holdfast.swarm.core.finding.FindingCode.NETWORK_BROKEN;
-import static dev.holdfast.swarm.core.finding.FindingCode.NOBODY_TAKES_OVER;
+import static dev.holdfast.swarm.core.finding.FindingCode.OVERLAY_BROKEN;
+import static dev.holdfast.swarm.core.finding.FindingCode.NO_FAILOVER_TARGET;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
-import static dev.holdfast.swarm.core.finding.FindingCode.NODE_HELD_BACK;
-import static dev.holdfast.swarm.core.finding.FindingCode.NO_MANAGER_MAY_FAIL;
+import static dev.holdfast.swarm.core.finding.FindingCode.NODE_ON_HOLD;
+import static dev.holdfast.swarm.core.finding.FindingCode.NO_FAULT_TOLERANCE;
 import static dev.holdfast.swarm.core.finding.FindingCode.OVERLAY_PACKETS_LOST;
 import static dev.holdfast.swarm.core.finding.FindingCode.PORTS_UNREACHABLE;
-import static dev.holdfast.swarm.core.finding.FindingCode.QUORUM_OVERRULED;
-import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_REFUSED;
-import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_DEGRADED;
+import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_DESPITE_QUORUM;
+import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_BLOCKED;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_DEGRADED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_UNKNOWN;
-import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHED;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.SUBNET_OVERLAP;
 import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NODE_UNHEALTHY;
 import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NO_LEADER;
 import static dev.holdfast.swarm.core.finding.FindingCode.TWO_LEADERS;
 import static dev.holdfast.swarm.core.finding.FindingCode.TWO_MASTERS;
-import static dev.holdfast.swarm.core.finding.FindingCode.WAITS_FOR_HOST;
+import static dev.holdfast.swarm.core.finding.FindingCode.DATA_HOST_UNAVAILABLE;
 
 import java.util.Comparator;
 import java.util.HashMap;
@@ -75,7 +75,7 @@ public final class RootCauses {
 
     /**
      * States that a finding with one of the {@code causes} codes can explain the {@code effects} codes. For example,
-     * the second of the {@link #LINKS} reads: a failure of a host explains NODE_DOWN and NETWORK_BROKEN of the same
+     * the second of the {@link #LINKS} reads: a failure of a host explains NODE_DOWN and OVERLAY_BROKEN of the same
      * host.
      */
     private record Link(Set<FindingCode> causes, Match match, Set<FindingCode> effects) {
@@ -115,7 +115,7 @@ public final class RootCauses {
 
     /** The symptoms of a Swarm that has lost a node. */
     private static final Set<FindingCode> LOST_NODE_SYMPTOMS =
-            Set.of(NO_MANAGER_MAY_FAIL, SERVICES_DEGRADED, SERVICES_UNKNOWN, SERVICE_UNREACHED, REPAIR_REFUSED);
+            Set.of(NO_FAULT_TOLERANCE, SERVICE_DEGRADED, SERVICES_UNKNOWN, SERVICE_UNREACHABLE, REPAIR_BLOCKED);
 
     /** The known links in order of precedence. The first match determines the cause of a finding. */
     private static final List<Link> LINKS = List.of(
@@ -124,14 +124,14 @@ public final class RootCauses {
                     Set.of(SWARM_NODE_UNHEALTHY),
                     Match.WHOLE_SWARM,
                     NODE_DOWN,
-                    NETWORK_BROKEN,
+                    OVERLAY_BROKEN,
                     OVERLAY_PACKETS_LOST,
-                    SERVICE_UNREACHED),
+                    SERVICE_UNREACHABLE),
             // Failures of one host.
-            new Link(HOST_FAILURES, Match.SAME_SUBJECT, NODE_DOWN, NETWORK_BROKEN),
+            new Link(HOST_FAILURES, Match.SAME_SUBJECT, NODE_DOWN, OVERLAY_BROKEN),
             new Link(Set.of(SWARM_NODE_UNHEALTHY), Match.SAME_SUBJECT, DOCKER_DOWN, SWARM_NO_LEADER),
-            new Link(DOCKER_FAILURES, Match.SAME_HOST, INSTANCE_FAULT, REPAIR_REFUSED, HEALING_BLOCKED),
-            new Link(Set.of(DOCKER_DOWN), Match.ALWAYS, DOCKER_SOCKET_MISSING, DOCKER_SOCKET_REFUSED),
+            new Link(DOCKER_FAILURES, Match.SAME_HOST, INSTANCE_FAULT, REPAIR_BLOCKED, RECOVERY_BLOCKED),
+            new Link(Set.of(DOCKER_DOWN), Match.ALWAYS, DOCKER_SOCKET_MISSING, DOCKER_SOCKET_INACCESSIBLE),
             // Only one of two hosts with the same name is asked for its status, so the other seems to be missing.
             new Link(Set.of(DUPLICATE_NAME), Match.SAME_SUBJECT, HOST_UNREACHABLE),
             new Link(Set.of(DUPLICATE_NAME), Match.ALWAYS, HOST_NOT_JOINED),
@@ -140,52 +140,52 @@ public final class RootCauses {
             new Link(
                     Set.of(HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NODE_UNHEALTHY), Match.ON_WHOLE_SWARM, SWARM_NO_LEADER),
             new Link(Set.of(SWARM_NO_LEADER), Match.WHOLE_SWARM, SWARM_NO_LEADER),
-            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, NODE_DOWN, NETWORK_BROKEN),
-            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, HEALING_BLOCKED, WAITS_FOR_HOST, DATA_PINNED, NODE_HELD_BACK),
+            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, NODE_DOWN, OVERLAY_BROKEN),
+            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, RECOVERY_BLOCKED, DATA_HOST_UNAVAILABLE, TEMPORARY_PIN, NODE_ON_HOLD),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, LOST_NODE_SYMPTOMS),
-            new Link(Set.of(TWO_LEADERS), Match.ALWAYS, FORCED_BY_OTHERS, CHANGES_MAY_BE_DROPPED),
-            new Link(Set.of(WAITS_FOR_HOST), Match.SAME_SUBJECT, SERVICES_DEGRADED),
-            new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, NODE_HELD_BACK),
-            new Link(Set.of(NODE_DOWN), Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED),
-            new Link(HOST_FAILURES, Match.ALWAYS, WAITS_FOR_HOST, DATA_PINNED, NODE_HELD_BACK),
+            new Link(Set.of(TWO_LEADERS), Match.ALWAYS, FORCED_EXTERNALLY, SPLIT_BRAIN_RISK),
+            new Link(Set.of(DATA_HOST_UNAVAILABLE), Match.SAME_SUBJECT, SERVICE_DEGRADED),
+            new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, NODE_ON_HOLD),
+            new Link(Set.of(NODE_DOWN), Match.ALWAYS, DATA_HOST_UNAVAILABLE, TEMPORARY_PIN),
+            new Link(HOST_FAILURES, Match.ALWAYS, DATA_HOST_UNAVAILABLE, TEMPORARY_PIN, NODE_ON_HOLD),
             new Link(Set.of(NODE_DOWN), Match.UNLOCATED, LOST_NODE_SYMPTOMS),
             new Link(Set.of(NODE_DOWN), Match.ON_FAULTY_HOSTS, LOST_NODE_SYMPTOMS),
-            new Link(HOST_FAILURES, Match.ALWAYS, NO_MANAGER_MAY_FAIL, SERVICES_UNKNOWN),
+            new Link(HOST_FAILURES, Match.ALWAYS, NO_FAULT_TOLERANCE, SERVICES_UNKNOWN),
             // A manual --force-new-cluster is listed under the damage that it has done.
-            new Link(Set.of(CHANGES_DROPPED, QUORUM_OVERRULED), Match.ALWAYS, FORCED_BY_OTHERS),
-            new Link(Set.of(FORCED_BY_OTHERS), Match.ALWAYS, NO_MANAGER_MAY_FAIL),
+            new Link(Set.of(CHANGES_DISCARDED, FORCED_DESPITE_QUORUM), Match.ALWAYS, FORCED_EXTERNALLY),
+            new Link(Set.of(FORCED_EXTERNALLY), Match.ALWAYS, NO_FAULT_TOLERANCE),
             // Services.
             new Link(Set.of(FIREWALL_DROPS, LARGE_PACKETS_LOST), Match.ALWAYS, OVERLAY_PACKETS_LOST),
-            new Link(Set.of(SUBNET_OVERLAP), Match.ALWAYS, SERVICE_UNREACHED, NETWORK_BROKEN, PORTS_UNREACHABLE),
+            new Link(Set.of(SUBNET_OVERLAP), Match.ALWAYS, SERVICE_UNREACHABLE, OVERLAY_BROKEN, PORTS_UNREACHABLE),
             new Link(
                     Set.of(DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST),
                     Match.UNLOCATED,
-                    SERVICE_UNREACHED,
+                    SERVICE_UNREACHABLE,
                     PORTS_UNREACHABLE),
-            new Link(Set.of(NETWORK_BROKEN), Match.UNLOCATED, SERVICE_UNREACHED, REPAIR_REFUSED),
+            new Link(Set.of(OVERLAY_BROKEN), Match.UNLOCATED, SERVICE_UNREACHABLE, REPAIR_BLOCKED),
             new Link(
-                    Set.of(DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST, NETWORK_BROKEN),
+                    Set.of(DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST, OVERLAY_BROKEN),
                     Match.ON_FAULTY_HOSTS,
-                    SERVICE_UNREACHED),
-            new Link(Set.of(DOCKER_RULES_MISSING), Match.ON_FAULTY_HOSTS, SERVICES_DEGRADED),
-            new Link(Set.of(SERVICES_DEGRADED), Match.SAME_SUBJECT, SERVICE_UNREACHED),
-            new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, REPAIR_REFUSED),
+                    SERVICE_UNREACHABLE),
+            new Link(Set.of(DOCKER_RULES_MISSING), Match.ON_FAULTY_HOSTS, SERVICE_DEGRADED),
+            new Link(Set.of(SERVICE_DEGRADED), Match.SAME_SUBJECT, SERVICE_UNREACHABLE),
+            new Link(Set.of(SERVICE_UNREACHABLE), Match.ALWAYS, REPAIR_BLOCKED),
             // Addresses.
-            new Link(Set.of(SERVICES_DEGRADED), Match.ALWAYS, PORTS_UNREACHABLE),
-            new Link(Set.of(SERVICE_UNREACHED), Match.ALWAYS, PORTS_UNREACHABLE),
-            new Link(Set.of(ADDRESS_NOT_SERVED), Match.ALWAYS, ADDRESS_LABEL_MISPLACED),
-            new Link(Set.of(TWO_MASTERS), Match.ALWAYS, ADDRESS_CONFLICT, ADVERTS_REFUSED, ADVERTS_REWRITTEN),
-            new Link(Set.of(HOST_UNREACHABLE, HOST_NOT_JOINED, INSTANCE_FAULT), Match.ALWAYS, NOBODY_TAKES_OVER));
+            new Link(Set.of(SERVICE_DEGRADED), Match.ALWAYS, PORTS_UNREACHABLE),
+            new Link(Set.of(SERVICE_UNREACHABLE), Match.ALWAYS, PORTS_UNREACHABLE),
+            new Link(Set.of(VIP_NOT_SERVED), Match.ALWAYS, VIP_LABEL_MISPLACED),
+            new Link(Set.of(TWO_MASTERS), Match.ALWAYS, VIP_CONFLICT, ADVERTISEMENTS_REJECTED, ADVERTISEMENTS_REWRITTEN),
+            new Link(Set.of(HOST_UNREACHABLE, HOST_NOT_JOINED, INSTANCE_FAULT), Match.ALWAYS, NO_FAILOVER_TARGET));
 
     /** The effects that the remedy of their cause does not cure. They stay visible, and keep their own remedy. */
     private static final Set<FindingCode> OBSTACLES = Set.of(
             SWARM_NO_LEADER,
             DOCKER_DOWN,
-            REPAIR_REFUSED,
-            HEALING_BLOCKED,
-            ADDRESS_LABEL_MISPLACED,
-            ADVERTS_REFUSED,
-            ADVERTS_REWRITTEN);
+            REPAIR_BLOCKED,
+            RECOVERY_BLOCKED,
+            VIP_LABEL_MISPLACED,
+            ADVERTISEMENTS_REJECTED,
+            ADVERTISEMENTS_REWRITTEN);
 
     private RootCauses() {}
 
@@ -260,12 +260,12 @@ public final class RootCauses {
             return false;
         }
         return switch (effect.code()) {
-            case HOST_UNREACHABLE, WAITS_FOR_HOST -> true;
-            case SERVICES_DEGRADED -> !has(cause, WAITS_FOR_HOST, effect);
-            case SERVICE_UNREACHED ->
+            case HOST_UNREACHABLE, DATA_HOST_UNAVAILABLE -> true;
+            case SERVICE_DEGRADED -> !has(cause, DATA_HOST_UNAVAILABLE, effect);
+            case SERVICE_UNREACHABLE ->
                 effect.outage()
                         || ((HOST_FAILURES.contains(cause.code()) || cause.code() == NODE_DOWN)
-                                && !has(cause, SERVICES_DEGRADED, effect));
+                                && !has(cause, SERVICE_DEGRADED, effect));
             default -> OBSTACLES.contains(effect.code()) || effect.code() == cause.code();
         };
     }

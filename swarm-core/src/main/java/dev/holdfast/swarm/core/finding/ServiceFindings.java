@@ -65,7 +65,7 @@ public final class ServiceFindings {
                 new Finding(code, name, "Some services are starting, or have not been checked yet", detail, List.of());
             case NODE_DOWN ->
                 new Finding(code, name, "The Swarm's leader does not hear Docker on " + name, Advice.remedy(code));
-            case NETWORK_BROKEN ->
+            case OVERLAY_BROKEN ->
                 new Finding(code, name, "The overlay networks don't work on " + name, detail, Advice.remedy(code));
             case DOCKER_RULES_MISSING ->
                 new Finding(
@@ -93,7 +93,7 @@ public final class ServiceFindings {
                         detail,
                         "docker service update --publish-rm TARGET_PORT " + name
                                 + "   # if that is intended; with its mode, as you published it");
-            case SERVICE_UNREACHED ->
+            case SERVICE_UNREACHABLE ->
                 unreached(name, faults, detail, world)
                         .failingOn(usesMesh(name, world) ? List.of() : hostsOf(faults, world))
                         .withOutage(
@@ -128,13 +128,13 @@ public final class ServiceFindings {
         String title = hosts.isEmpty() ? name + " can't be reached" : "Connections to " + name + " fail" + where;
         if (faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.SERVICE_NAME)) {
             return new Finding(
-                    FindingCode.SERVICE_UNREACHED, name, title, detail, "docker service update --force " + name);
+                    FindingCode.SERVICE_UNREACHABLE, name, title, detail, "docker service update --force " + name);
         }
         if (faults.stream().noneMatch(fault -> fault.kind() == CheckResult.Kind.FORWARDING)) {
             return new Finding(
-                    FindingCode.SERVICE_UNREACHED, name, title, detail, "sudo docker ps --all --filter name=" + name);
+                    FindingCode.SERVICE_UNREACHABLE, name, title, detail, "sudo docker ps --all --filter name=" + name);
         }
-        return new Finding(FindingCode.SERVICE_UNREACHED, name, title, detail, """
+        return new Finding(FindingCode.SERVICE_UNREACHABLE, name, title, detail, """
                 sudo sysctl net.ipv4.ip_forward   # there: it must be 1
                 sudo nsenter --net=/run/docker/netns/ingress_sbox sysctl net.ipv4.ip_forward   # must be 1 too, for a port in the mesh
                 sudo iptables -S DOCKER-USER; sudo nft list ruleset   # no rule may drop forwarded packets
@@ -209,7 +209,7 @@ public final class ServiceFindings {
     }
 
     /**
-     * Maps a failed check to its finding. SERVICES_DEGRADED means that tasks are missing, and SERVICE_UNREACHED
+     * Maps a failed check to its finding. SERVICE_DEGRADED means that tasks are missing, and SERVICE_UNREACHABLE
      * that clients cannot reach running tasks.
      */
     private static Key keyOf(CheckResult fault, SwarmSnapshot snapshot, String thisHost) {
@@ -222,14 +222,14 @@ public final class ServiceFindings {
                 .orElse(thisHost);
         String service = fault.service().orElse(thisHost);
         return switch (fault.kind()) {
-            case LIST -> new Key(FindingCode.SERVICES_DEGRADED, Finding.SWARM);
+            case LIST -> new Key(FindingCode.SERVICE_DEGRADED, Finding.SWARM);
             case NODE -> new Key(FindingCode.NODE_DOWN, host);
             case UNUSED_PORT -> new Key(FindingCode.PORT_UNUSED, service);
-            case TASKS, CRASH_LOOP, PORT_WITHOUT_TASK -> new Key(FindingCode.SERVICES_DEGRADED, service);
-            case NETWORK, OVERLAY -> new Key(FindingCode.NETWORK_BROKEN, host);
+            case TASKS, CRASH_LOOP, PORT_WITHOUT_TASK -> new Key(FindingCode.SERVICE_DEGRADED, service);
+            case NETWORK, OVERLAY -> new Key(FindingCode.OVERLAY_BROKEN, host);
             case RULES -> new Key(FindingCode.DOCKER_RULES_MISSING, host);
             case PACKETS -> new Key(FindingCode.OVERLAY_PACKETS_LOST, host);
-            case PORT, FORWARDING, CONTAINER, SERVICE_NAME -> new Key(FindingCode.SERVICE_UNREACHED, service);
+            case PORT, FORWARDING, CONTAINER, SERVICE_NAME -> new Key(FindingCode.SERVICE_UNREACHABLE, service);
         };
     }
 }

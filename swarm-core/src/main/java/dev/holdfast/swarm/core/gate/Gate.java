@@ -315,7 +315,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                 .filter(report ->
                         !report.isUnderstood() && (!allManagersIdentified || world.isManagerAgent(report.agent())))
                 .findFirst()
-                .map(report -> new Plan.Refuse(Reason.AGENT_NOT_UNDERSTOOD, report.agent()));
+                .map(report -> new Plan.Refuse(Reason.AGENT_INCOMPATIBLE, report.agent()));
     }
 
     private static Plan waitFor(AgentReport contender, World world) {

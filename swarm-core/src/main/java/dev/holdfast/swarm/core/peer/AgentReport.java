@@ -141,7 +141,7 @@ public record AgentReport(
         Healing blocked = new Healing(
                 HealMode.GUARDED,
                 /* intent= */ Optional.empty(),
-                Optional.of(Reason.AGENT_NOT_UNDERSTOOD),
+                Optional.of(Reason.AGENT_INCOMPATIBLE),
                 /* foreignForce= */ Optional.empty(),
                 ForceReport.EMPTY,
                 /* clearedForRestart= */ Set.of(),
@@ -151,7 +151,7 @@ public record AgentReport(
     }
 
     public boolean isUnderstood() {
-        return !healing.blocker().equals(Optional.of(Reason.AGENT_NOT_UNDERSTOOD));
+        return !healing.blocker().equals(Optional.of(Reason.AGENT_INCOMPATIBLE));
     }
 
     public Optional<String> nodeId() {

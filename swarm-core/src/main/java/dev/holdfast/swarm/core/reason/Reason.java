@@ -21,7 +21,7 @@ public enum Reason implements LabelledEnum {
     INTERNAL_ERROR("this is a bug in Holdfast; please report it"),
     LIMIT_REACHED("this was done too often within an hour; check this host"),
     OTHER_HOST_ACTS("another host acts on the swarm; only one does at a time"),
-    AGENT_NOT_UNDERSTOOD("the reports of another manager's agent can't be read; give all hosts the same version"),
+    AGENT_INCOMPATIBLE("the reports of another manager's agent can't be read; give all hosts the same version"),
     UNKNOWN("a reason that only a newer version of Holdfast knows"),
     /** An operator ran {@code holdfast heal now}. The gate skips its policy, rate limit and turn checks. */
     OPERATOR_REQUEST("an operator's order"),

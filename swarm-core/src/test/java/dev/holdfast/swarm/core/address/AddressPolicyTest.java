@@ -690,7 +690,7 @@ class AddressPolicyTest {
         claimAddressOnAllHosts(addressKind);
         nodes.forEach(Node::removeContainers);
         assertThat(runSeconds(PROPAGATION_SECONDS)).containsOnly(expected);
-        assertThat(b.findings()).containsExactly(FindingCode.ADDRESS_NOT_SERVED);
+        assertThat(b.findings()).containsExactly(FindingCode.VIP_NOT_SERVED);
     }
 
     @Test
@@ -760,7 +760,7 @@ class AddressPolicyTest {
         assertThat(runSeconds(STARTUP_SECONDS)).containsOnly(FIT);
         assertThat(AddressFindings.of(a.builder.world()))
                 .containsExactly(new Finding(
-                        FindingCode.ADDRESS_CLAIMED_TWICE,
+                        FindingCode.VIP_CLAIMED_TWICE,
                         VIP,
                         "dns and web claim 10.0.0.70 but publish different ports",
                         "Clients reach only those on the host that holds it.",
@@ -778,10 +778,10 @@ class AddressPolicyTest {
     @ParameterizedTest
     @CsvSource({
         // label (on the service, or on its containers), value, ingress, finding
-        "holdfast.address, 10.0.0.70, false, ADDRESS_LABEL_MISPLACED",
-        "container:holdfast.address, 10.0.0.70, true, ADDRESS_HIDES_CLIENT",
-        "container:holdfast.address, 10.0.0.1, false, ADDRESS_NOT_ALLOWED",
-        "container:holdfast.address, 10.0.0.70/24, false, ADDRESS_NOT_ALLOWED"
+        "holdfast.address, 10.0.0.70, false, VIP_LABEL_MISPLACED",
+        "container:holdfast.address, 10.0.0.70, true, CLIENT_IP_HIDDEN",
+        "container:holdfast.address, 10.0.0.1, false, VIP_NOT_ALLOWED",
+        "container:holdfast.address, 10.0.0.70/24, false, VIP_NOT_ALLOWED"
     })
     void reportsMisconfiguredLabelWithoutMovingAddress(
             String key, String value, boolean ingress, FindingCode expected) {
@@ -795,7 +795,7 @@ class AddressPolicyTest {
     void ignoresClaimOnAddressThatIsNotAllowed() {
         b.setContainers(webContainer(/* taskId= */ "b", State.READY));
         assertThat(runSeconds(WARNING_SECONDS + PROPAGATION_SECONDS)).containsExactly(FIT, FIT, FIT);
-        assertThat(b.findings()).containsExactly(FindingCode.ADDRESS_NOT_ALLOWED);
+        assertThat(b.findings()).containsExactly(FindingCode.VIP_NOT_ALLOWED);
     }
 
     @ParameterizedTest
@@ -876,7 +876,7 @@ class AddressPolicyTest {
         boolean ready = expected == FIT;
         assertThat(ServiceAddress.listAll(b.builder.world()).getFirst().ready().contains("a"))
                 .isEqualTo(ready);
-        assertThat(a.findings()).isEqualTo(ready ? List.of() : List.of(FindingCode.ADDRESS_NOT_PUBLISHED));
+        assertThat(a.findings()).isEqualTo(ready ? List.of() : List.of(FindingCode.VIP_PORT_NOT_PUBLISHED));
     }
 
     @Test
@@ -884,7 +884,7 @@ class AddressPolicyTest {
         claimAddressOnAllHosts(Kind.SERVICE);
         a.setContainers(onHostNetwork("web", "a", VIP + ",10.0.0.1", /* labelFromImage= */ true));
         assertThat(runSeconds(1)).containsExactly(UNFIT, FIT, FIT);
-        assertThat(a.findings()).containsExactly(FindingCode.ADDRESS_LABEL_MISPLACED);
+        assertThat(a.findings()).containsExactly(FindingCode.VIP_LABEL_MISPLACED);
     }
 
     /** The ratings and the findings about services, which follow from the same measurements. */
@@ -946,7 +946,7 @@ class AddressPolicyTest {
             b.openPorts = Set.of(443);
 
             runSeconds(STEADY_STATE_SECONDS);
-            assertThat(codes()).contains(FindingCode.SERVICE_UNREACHED).doesNotContain(FindingCode.PORT_UNUSED);
+            assertThat(codes()).contains(FindingCode.SERVICE_UNREACHABLE).doesNotContain(FindingCode.PORT_UNUSED);
         }
 
         @Test
@@ -976,7 +976,7 @@ class AddressPolicyTest {
             a.rulesGone = true;
 
             runSeconds(3 * STEADY_STATE_SECONDS);
-            assertThat(codes()).contains(FindingCode.SERVICE_UNREACHED);
+            assertThat(codes()).contains(FindingCode.SERVICE_UNREACHABLE);
             assertThat(findings()).filteredOn(text -> text.startsWith("error")).hasSize(causes);
         }
 
@@ -1019,7 +1019,7 @@ class AddressPolicyTest {
             runSeconds(119);
             assertThat(codes()).containsExactly(FindingCode.SERVICES_UNKNOWN);
             runSeconds(1);
-            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHED);
+            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHABLE);
         }
 
         @Test
@@ -1028,7 +1028,7 @@ class AddressPolicyTest {
 
             runSeconds(DOWN_SECONDS);
 
-            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHED);
+            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHABLE);
         }
 
         @Test
@@ -1048,7 +1048,7 @@ class AddressPolicyTest {
 
             nodes.forEach(node -> node.openPorts = NO_PORTS);
             runSeconds(DOWN_SECONDS);
-            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHED);
+            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHABLE);
         }
 
         @Test
@@ -1100,7 +1100,7 @@ class AddressPolicyTest {
                 runSeconds(61);
             }
 
-            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHED);
+            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHABLE);
         }
 
         @Test
@@ -1112,7 +1112,7 @@ class AddressPolicyTest {
             for (int i = 0; i < 2 * STEADY_STATE_SECONDS; i++) {
                 assertThat(runSeconds(1)).containsOnly(FIT);
             }
-            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHED);
+            assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHABLE);
         }
 
         @Test

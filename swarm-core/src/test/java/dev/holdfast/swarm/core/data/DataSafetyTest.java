@@ -197,7 +197,7 @@ class DataSafetyTest {
         swarm.setAvailability(/* hostNumber= */ 1, Availability.DRAIN)
                 .setAvailability(/* hostNumber= */ 2, Availability.DRAIN)
                 .poll();
-        assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).isEmpty();
+        assertThat(swarm.findingText(FindingCode.SERVICE_NOT_PINNED)).isEmpty();
     }
 
     @Test

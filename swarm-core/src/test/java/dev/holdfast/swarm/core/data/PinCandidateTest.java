@@ -93,6 +93,6 @@ class PinCandidateTest {
 
         assertThat(DataFindings.of(swarm.redeploy().poll().builder.world()))
                 .extracting(Finding::code)
-                .containsExactly(FindingCode.DATA_NOT_PINNED);
+                .containsExactly(FindingCode.SERVICE_NOT_PINNED);
     }
 }

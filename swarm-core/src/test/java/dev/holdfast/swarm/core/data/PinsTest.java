@@ -64,7 +64,7 @@ class PinsTest {
     @Test
     void warnsButDoesNotPinInHealthySwarm() {
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
-        assertThat(swarm.findingText(FindingCode.DATA_NOT_PINNED)).isEqualTo("""
+        assertThat(swarm.findingText(FindingCode.SERVICE_NOT_PINNED)).isEqualTo("""
                 db is not tied to its data. Any reboot, crash or update can start these without their data: db.
                 sudo holdfast pin --all""");
     }
@@ -84,10 +84,10 @@ class PinsTest {
         swarm.poll();
 
         swarm.replaceNode(3, node -> node.state(NodeState.UNKNOWN)).poll();
-        assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST)).isEmpty();
+        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE)).isEmpty();
 
         swarm.nodeDown(3).poll();
-        assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST)).contains("--constraint-rm 'node.hostname == host3'");
+        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE)).contains("--constraint-rm 'node.hostname == host3'");
     }
 
     /** Even a failed force may have stopped tasks. Only a cancelled force never reached Docker. */
@@ -148,7 +148,7 @@ class PinsTest {
 
         swarm.constraints.add("node.hostname==host3");
         swarm.removeTasks().poll();
-        assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST))
+        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE))
                 .contains("--availability active host3", "--constraint-rm node.hostname==host3");
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
     }
@@ -163,7 +163,7 @@ class PinsTest {
     void unpinsOnlyWhenServiceRunsOnFullyRejoinedHost() {
         forceAndPinToLostHost().advanceSeconds(BEYOND_ALL_TIMEOUTS_SECONDS);
         assertThat(swarm.describePlan(Rules.UNPIN)).isEmpty();
-        assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST))
+        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE))
                 .contains(
                         "waits for host3",
                         ROLLBACK_WARNING,
@@ -175,7 +175,7 @@ class PinsTest {
         assertThat(swarm.describePlan(Rules.UNPIN))
                 .as("host3 still has to rejoin")
                 .isEmpty();
-        assertThat(swarm.findingText(FindingCode.DATA_PINNED)).contains(ROLLBACK_WARNING);
+        assertThat(swarm.findingText(FindingCode.TEMPORARY_PIN)).contains(ROLLBACK_WARNING);
 
         // host3 rejoins under a new node ID, and its old entry stays in the list.
         SwarmNode oldEntry = swarm.nodeDown(3).node(3);
@@ -320,7 +320,7 @@ class PinsTest {
         swarm.replaceNode(3, node -> node.role(NodeRole.MANAGER).version(12).drainedByHoldfast());
         swarm.poll().advanceSeconds(LONG_WAIT_SECONDS);
         assertThat(swarm.describePlan(Rules.HOLD)).startsWith("wait");
-        assertThat(swarm.findingText(FindingCode.NODE_HELD_BACK)).contains("host3");
+        assertThat(swarm.findingText(FindingCode.NODE_ON_HOLD)).contains("host3");
 
         // The leader no longer lists the old task, but host3's agent still reports it.
         swarm.removeTasks()
@@ -372,8 +372,8 @@ class PinsTest {
 
     @Test
     void keepsWarningWhileOnlyHealPinsService() {
-        String warning = swarm.findingText(FindingCode.DATA_NOT_PINNED);
-        assertThat(forceAndPinToLostHost().findingText(FindingCode.DATA_NOT_PINNED))
+        String warning = swarm.findingText(FindingCode.SERVICE_NOT_PINNED);
+        assertThat(forceAndPinToLostHost().findingText(FindingCode.SERVICE_NOT_PINNED))
                 .isNotEmpty()
                 .isEqualTo(warning);
     }
@@ -384,7 +384,7 @@ class PinsTest {
         swarm.builder
                 .stub(new Query.ListServices(), new ApiReply.NotSent<>())
                 .withLeader(NodeBuilder.leader(1), NodeBuilder.worker(3));
-        assertThat(swarm.findingText(FindingCode.WAITS_FOR_HOST)).isEmpty();
+        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE)).isEmpty();
     }
 
     private void moveToHost2AndRestartAgent() {

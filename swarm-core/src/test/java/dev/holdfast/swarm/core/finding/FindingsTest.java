@@ -36,7 +36,7 @@ class FindingsTest {
         for (int seconds = 0; seconds < 4 * ROUND_SECONDS; seconds += ROUND_SECONDS) {
             Round round = Round.evaluate(builder.world(), Gate.ALL).withPlan(rule, refusal);
             assertThat(Findings.of(round, HOST))
-                    .filteredOn(finding -> finding.code() == FindingCode.REPAIR_REFUSED)
+                    .filteredOn(finding -> finding.code() == FindingCode.REPAIR_BLOCKED)
                     .hasSize(seconds > GRACE_PERIOD_SECONDS ? 1 : 0);
             // Feeding the round back lets the agent remember since when the rule has refused.
             builder.apply(round.toObservation()).advanceClock(Duration.ofSeconds(ROUND_SECONDS));
@@ -65,7 +65,7 @@ class FindingsTest {
         assertThat(Findings.of(builder.runRound(), HOST))
                 .extracting(Finding::code)
                 // A single manager always gets this note.
-                .filteredOn(code -> code != FindingCode.NO_MANAGER_MAY_FAIL)
+                .filteredOn(code -> code != FindingCode.NO_FAULT_TOLERANCE)
                 .startsWith(expected)
                 .containsOnly(expected, FindingCode.SERVICES_UNKNOWN);
     }

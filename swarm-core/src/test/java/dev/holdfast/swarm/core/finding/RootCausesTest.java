@@ -1,26 +1,26 @@
 package dev.holdfast.swarm.core.finding;
 
-import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_DROPPED;
+import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_DISCARDED;
 import static dev.holdfast.swarm.core.finding.FindingCode.DATA_LEFT_BEHIND;
-import static dev.holdfast.swarm.core.finding.FindingCode.DATA_PINNED;
+import static dev.holdfast.swarm.core.finding.FindingCode.TEMPORARY_PIN;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
-import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_BY_OTHERS;
-import static dev.holdfast.swarm.core.finding.FindingCode.HEALING_BLOCKED;
+import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_EXTERNALLY;
+import static dev.holdfast.swarm.core.finding.FindingCode.RECOVERY_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOOK_FAILED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
-import static dev.holdfast.swarm.core.finding.FindingCode.NETWORK_BROKEN;
-import static dev.holdfast.swarm.core.finding.FindingCode.NOBODY_TAKES_OVER;
+import static dev.holdfast.swarm.core.finding.FindingCode.OVERLAY_BROKEN;
+import static dev.holdfast.swarm.core.finding.FindingCode.NO_FAILOVER_TARGET;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
-import static dev.holdfast.swarm.core.finding.FindingCode.NODE_HELD_BACK;
-import static dev.holdfast.swarm.core.finding.FindingCode.NO_MANAGER_MAY_FAIL;
-import static dev.holdfast.swarm.core.finding.FindingCode.QUORUM_OVERRULED;
-import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_REFUSED;
-import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_DEGRADED;
-import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHED;
+import static dev.holdfast.swarm.core.finding.FindingCode.NODE_ON_HOLD;
+import static dev.holdfast.swarm.core.finding.FindingCode.NO_FAULT_TOLERANCE;
+import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_DESPITE_QUORUM;
+import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_BLOCKED;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_DEGRADED;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NO_LEADER;
 import static dev.holdfast.swarm.core.finding.FindingCode.TWO_LEADERS;
-import static dev.holdfast.swarm.core.finding.FindingCode.WAITS_FOR_HOST;
+import static dev.holdfast.swarm.core.finding.FindingCode.DATA_HOST_UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -38,17 +38,17 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>{@code reportedBy("a", NODE_DOWN, "c")} reads: host a reports that node c is down. The key of a finding is {@code
  * code/subject}, followed by {@code @host} if each host's report is a separate problem. Reports with the same key
- * count once. HOST_UNREACHABLE is an unreachable agent, and SERVICES_DEGRADED a service that lacks tasks.
+ * count once. HOST_UNREACHABLE is an unreachable agent, and SERVICE_DEGRADED a service that lacks tasks.
  */
 class RootCausesTest {
 
     @ParameterizedTest
     @CsvSource({
         // cause, subject of the cause, effect, remedies that each effect keeps
-        "NODE_DOWN, m2, WAITS_FOR_HOST, 0",
-        "TWO_LEADERS, swarm, WAITS_FOR_HOST, 0",
-        "SERVICE_UNREACHED, web, REPAIR_REFUSED, 1",
-        "HOST_UNREACHABLE, m1, DATA_PINNED, 0"
+        "NODE_DOWN, m2, DATA_HOST_UNAVAILABLE, 0",
+        "TWO_LEADERS, swarm, DATA_HOST_UNAVAILABLE, 0",
+        "SERVICE_UNREACHABLE, web, REPAIR_BLOCKED, 1",
+        "HOST_UNREACHABLE, m1, TEMPORARY_PIN, 0"
     })
     void keepsOnlyTheRemediesOfObstaclesAmongTheEffects(
             FindingCode cause, String subject, FindingCode effect, int expectedRemedies) {
@@ -67,23 +67,23 @@ class RootCausesTest {
         List<Finding> grouped = RootCauses.group(List.of(
                 finding(NODE_DOWN, "m2"),
                 finding(NODE_DOWN, "m1"),
-                finding(NODE_HELD_BACK, "m1"),
-                finding(DATA_PINNED, "cache"),
-                finding(SERVICES_DEGRADED, "db"),
-                finding(WAITS_FOR_HOST, "db")));
+                finding(NODE_ON_HOLD, "m1"),
+                finding(TEMPORARY_PIN, "cache"),
+                finding(SERVICE_DEGRADED, "db"),
+                finding(DATA_HOST_UNAVAILABLE, "db")));
         assertThat(grouped)
                 .map(root -> root.flatten().map(Finding::key).toList())
                 .containsExactly(
-                        List.of("node-down/m2", "data-pinned/cache", "services-degraded/db", "waits-for-host/db"),
-                        List.of("node-down/m1", "node-held-back/m1"));
+                        List.of("node-down/m2", "temporary-pin/cache", "service-degraded/db", "data-host-unavailable/db"),
+                        List.of("node-down/m1", "node-on-hold/m1"));
     }
 
     @Test
     void listsFailingServicesAfterOtherErrors() {
         List<Finding> grouped =
-                RootCauses.group(List.of(finding(SERVICES_DEGRADED, "web"), finding(NETWORK_BROKEN, "m1")));
+                RootCauses.group(List.of(finding(SERVICE_DEGRADED, "web"), finding(OVERLAY_BROKEN, "m1")));
 
-        assertThat(grouped).extracting(Finding::code).containsExactly(NETWORK_BROKEN, SERVICES_DEGRADED);
+        assertThat(grouped).extracting(Finding::code).containsExactly(OVERLAY_BROKEN, SERVICE_DEGRADED);
     }
 
     /** An expected root cause, with the number of effects that are grouped under it. */
@@ -95,31 +95,31 @@ class RootCausesTest {
                         "a host is unreachable",
                         List.of(
                                 finding(HOST_UNREACHABLE, "c"),
-                                finding(NOBODY_TAKES_OVER, "vip"),
+                                finding(NO_FAILOVER_TARGET, "vip"),
                                 reportedBy("a", NODE_DOWN, "c"),
                                 reportedBy("b", NODE_DOWN, "c"),
-                                reportedBy("a", SERVICES_DEGRADED, "db"),
-                                reportedBy("a", WAITS_FOR_HOST, "db"),
-                                reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
+                                reportedBy("a", SERVICE_DEGRADED, "db"),
+                                reportedBy("a", DATA_HOST_UNAVAILABLE, "db"),
+                                reportedBy("a", NO_FAULT_TOLERANCE, "swarm")),
                         List.of(new Root("host-unreachable/c", /* effects= */ 5))),
                 Arguments.of(
                         "Docker is down on one host",
                         List.of(
                                 reportedBy("a", NODE_DOWN, "c"),
-                                reportedBy("a", SERVICE_UNREACHED, "web"),
-                                reportedBy("b", NO_MANAGER_MAY_FAIL, "swarm"),
+                                reportedBy("a", SERVICE_UNREACHABLE, "web"),
+                                reportedBy("b", NO_FAULT_TOLERANCE, "swarm"),
                                 reportedBy("c", INSTANCE_FAULT, "VI"),
                                 reportedBy("c", DOCKER_DOWN, "c"),
-                                finding(NOBODY_TAKES_OVER, "vip")),
+                                finding(NO_FAILOVER_TARGET, "vip")),
                         List.of(new Root("docker-down/c", /* effects= */ 5))),
                 Arguments.of(
                         "the Swarm has no leader",
                         List.of(
                                 finding(HOST_UNREACHABLE, "b"),
                                 finding(HOST_UNREACHABLE, "c"),
-                                finding(NOBODY_TAKES_OVER, "vip"),
+                                finding(NO_FAILOVER_TARGET, "vip"),
                                 reportedBy("a", SWARM_NO_LEADER, "swarm"),
-                                reportedBy("a", HEALING_BLOCKED, "x")),
+                                reportedBy("a", RECOVERY_BLOCKED, "x")),
                         List.of(new Root("host-unreachable/b", /* effects= */ 4))),
                 Arguments.of(
                         "the Swarm has two leaders",
@@ -128,45 +128,45 @@ class RootCausesTest {
                                 reportedBy("a", NODE_DOWN, "b"),
                                 reportedBy("a", NODE_DOWN, "c"),
                                 reportedBy("b", NODE_DOWN, "a"),
-                                reportedBy("a", SERVICES_DEGRADED, "web"),
-                                reportedBy("b", REPAIR_REFUSED, "rejoin"),
-                                reportedBy("a", FORCED_BY_OTHERS, "a")),
+                                reportedBy("a", SERVICE_DEGRADED, "web"),
+                                reportedBy("b", REPAIR_BLOCKED, "rejoin"),
+                                reportedBy("a", FORCED_EXTERNALLY, "a")),
                         List.of(new Root("two-leaders/swarm", /* effects= */ 6))),
                 Arguments.of(
                         "an operator has forced a new cluster",
                         List.of(
-                                reportedBy("a", FORCED_BY_OTHERS, "b"),
-                                reportedBy("b", FORCED_BY_OTHERS, "b"),
-                                reportedBy("a", QUORUM_OVERRULED, "swarm"),
-                                reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
-                        List.of(new Root("quorum-overruled/swarm", /* effects= */ 2))),
+                                reportedBy("a", FORCED_EXTERNALLY, "b"),
+                                reportedBy("b", FORCED_EXTERNALLY, "b"),
+                                reportedBy("a", FORCED_DESPITE_QUORUM, "swarm"),
+                                reportedBy("a", NO_FAULT_TOLERANCE, "swarm")),
+                        List.of(new Root("forced-despite-quorum/swarm", /* effects= */ 2))),
                 Arguments.of(
                         "a manual force has dropped changes",
-                        List.of(reportedBy("a", FORCED_BY_OTHERS, "b"), reportedBy("a", CHANGES_DROPPED, "swarm")),
-                        List.of(new Root("changes-dropped/swarm", /* effects= */ 1))),
+                        List.of(reportedBy("a", FORCED_EXTERNALLY, "b"), reportedBy("a", CHANGES_DISCARDED, "swarm")),
+                        List.of(new Root("changes-discarded/swarm", /* effects= */ 1))),
                 Arguments.of(
                         "a node fails after a manual force",
                         List.of(
-                                reportedBy("a", FORCED_BY_OTHERS, "b"),
+                                reportedBy("a", FORCED_EXTERNALLY, "b"),
                                 reportedBy("a", NODE_DOWN, "c"),
-                                reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
+                                reportedBy("a", NO_FAULT_TOLERANCE, "swarm")),
                         List.of(
                                 new Root("node-down/c", /* effects= */ 1),
-                                new Root("forced-by-others/b", /* effects= */ 0))),
+                                new Root("forced-externally/b", /* effects= */ 0))),
                 Arguments.of(
                         "one host is isolated",
                         List.of(
                                 reportedBy("a", NODE_DOWN, "c"),
                                 reportedBy("c", SWARM_NO_LEADER, "c"),
-                                reportedBy("a", NO_MANAGER_MAY_FAIL, "swarm")),
+                                reportedBy("a", NO_FAULT_TOLERANCE, "swarm")),
                         List.of(new Root("swarm-no-leader/c", /* effects= */ 2))),
                 Arguments.of(
                         "three hosts report the same problem",
                         List.of(
-                                reportedBy("a", SERVICES_DEGRADED, "web"),
-                                reportedBy("b", SERVICES_DEGRADED, "web"),
-                                reportedBy("c", SERVICES_DEGRADED, "web")),
-                        List.of(new Root("services-degraded/web", /* effects= */ 0))),
+                                reportedBy("a", SERVICE_DEGRADED, "web"),
+                                reportedBy("b", SERVICE_DEGRADED, "web"),
+                                reportedBy("c", SERVICE_DEGRADED, "web")),
+                        List.of(new Root("service-degraded/web", /* effects= */ 0))),
                 Arguments.of(
                         "the same hook fails on two hosts",
                         List.of(reportedBy("a", HOOK_FAILED, "VI"), reportedBy("b", HOOK_FAILED, "VI")),
@@ -182,10 +182,10 @@ class RootCausesTest {
                                 new Root("docker-down/c", /* effects= */ 1))),
                 Arguments.of(
                         "an unreachable agent does not explain missing tasks",
-                        List.of(finding(HOST_UNREACHABLE, "b"), reportedBy("a", SERVICES_DEGRADED, "web")),
+                        List.of(finding(HOST_UNREACHABLE, "b"), reportedBy("a", SERVICE_DEGRADED, "web")),
                         List.of(
                                 new Root("host-unreachable/b", /* effects= */ 0),
-                                new Root("services-degraded/web", /* effects= */ 0))),
+                                new Root("service-degraded/web", /* effects= */ 0))),
                 Arguments.of(
                         "data left behind is always listed separately",
                         List.of(reportedBy("a", NODE_DOWN, "b"), reportedBy("a", DATA_LEFT_BEHIND, "db")),
@@ -206,9 +206,9 @@ class RootCausesTest {
 
     @Test
     void noteDoesNotHideAnErrorOfTheSameService() {
-        Finding unreached = new Finding(FindingCode.SERVICE_UNREACHED, "web", "Connections fail", List.of());
+        Finding unreached = new Finding(FindingCode.SERVICE_UNREACHABLE, "web", "Connections fail", List.of());
         Finding cause = finding(NODE_DOWN, "b")
-                .withEffects(List.of(finding(SERVICES_DEGRADED, "web").asNote(), unreached));
+                .withEffects(List.of(finding(SERVICE_DEGRADED, "web").asNote(), unreached));
 
         assertThat(cause.withVisibleEffects()).map(Finding::key).contains(unreached.key());
     }

@@ -249,7 +249,7 @@ class RaftStateVersionTest {
     private static void assertReportsManualForce(FakeCluster.Host host, long epoch) {
         assertThat(ForceFindings.of(host.world(), "m1"))
                 .extracting(finding -> finding.code().label() + " " + finding.subject())
-                .containsExactly("forced-by-others host1");
+                .containsExactly("forced-externally host1");
         assertThat(host.version().epoch()).isEqualTo(epoch);
     }
 }

@@ -384,6 +384,6 @@ class GateTest {
 
         Plan plan = new Gate(List.of(Check.TURN), Rule::decide).decide(proposing(DEMOTE), world);
 
-        assertThat(plan).isEqualTo(refused ? new Plan.Refuse(Reason.AGENT_NOT_UNDERSTOOD, agent) : DEMOTE);
+        assertThat(plan).isEqualTo(refused ? new Plan.Refuse(Reason.AGENT_INCOMPATIBLE, agent) : DEMOTE);
     }
 }

@@ -296,7 +296,7 @@ class NodeReturnTest {
         updateDuringPause();
 
         assertThat(host.switchToObserveMode().runSeconds(600).actionLog()).isEqualTo("pause host4");
-        assertThat(findings(FindingCode.REPAIR_REFUSED)).hasSize(1);
+        assertThat(findings(FindingCode.REPAIR_BLOCKED)).hasSize(1);
         assertThat(host.builder.plan(Rules.HOLD).explanation())
                 .isEqualTo(
                         "a node needs to be drained, but Holdfast cannot do that safely (the policy observe does not allow it to stop tasks;"
@@ -433,7 +433,7 @@ class NodeReturnTest {
         host.switchToObserveMode();
 
         assertThat(giveUp().runSeconds(30).actionLog()).isEmpty();
-        assertThat(findings(FindingCode.RETURN_UNGUARDED))
+        assertThat(findings(FindingCode.NODE_RETURN_UNPROTECTED))
                 .map(Finding::text)
                 .containsExactly(
                         "When host4 returns, two tasks may share a volume. These may still run there: db. Under the policy observe, Holdfast does not hold the node back.");
@@ -483,7 +483,7 @@ class NodeReturnTest {
         host.gossipPeers = Set.of("10.0.0.2", secondPeer);
 
         assertThat(host.runSeconds(60).actionLog()).isEmpty();
-        assertThat(findings(FindingCode.NETWORK_BROKEN)).hasSize(count);
+        assertThat(findings(FindingCode.OVERLAY_BROKEN)).hasSize(count);
         assertThat(AgentReportFactory.create("a1", host.builder.world())
                         .healing()
                         .needsRestart())
@@ -670,7 +670,7 @@ class NodeReturnTest {
 
         assertThat(comeBack().runSeconds(120).health().describeMissingTasks())
                 .containsExactly("db, starts once host4 takes tasks again");
-        assertThat(findings(FindingCode.SERVICES_DEGRADED)).isEmpty();
+        assertThat(findings(FindingCode.SERVICE_DEGRADED)).isEmpty();
     }
 
     @Test
@@ -688,7 +688,7 @@ class NodeReturnTest {
         returnWithPendingTask();
 
         assertThat(host.runSeconds(100).actionLog()).isEqualTo(HELD_AND_RELEASED);
-        assertThat(findings(FindingCode.SERVICES_DEGRADED))
+        assertThat(findings(FindingCode.SERVICE_DEGRADED))
                 .flatMap(Finding::remedy)
                 .containsExactly("docker service update --force db");
     }
@@ -703,7 +703,7 @@ class NodeReturnTest {
                 new Query.CheckStandaloneContainers(),
                 List.of(CheckResult.ofService(CheckResult.Kind.SERVICE_NAME, "db", false, "lost")));
 
-        assertThat(findings(FindingCode.SERVICE_UNREACHED))
+        assertThat(findings(FindingCode.SERVICE_UNREACHABLE))
                 .flatMap(Finding::remedy)
                 .containsExactly("docker service update --force db");
         assertThat(host.runSeconds(1).actionLog()).isEqualTo(actions);

@@ -123,7 +123,7 @@ class PartitionTest {
 
         assertThat(PartitionFindings.of(builder.world()))
                 .extracting(Finding::code)
-                .containsExactly(FindingCode.CHANGES_MAY_BE_DROPPED);
+                .containsExactly(FindingCode.SPLIT_BRAIN_RISK);
     }
 
     /** Runs the healthy cluster briefly, and then cuts m1 off from the gateway and from m2. */

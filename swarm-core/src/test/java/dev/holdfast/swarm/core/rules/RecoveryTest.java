@@ -98,7 +98,7 @@ class RecoveryTest {
 
         assertThat(host.withReachableManagers(3).runSeconds(200).actionLog()).isEqualTo(actions);
         assertThat(host.builder.world().history().entries().getFirst().result()).isEqualTo(result);
-        assertThat(findingCodes(host)).doesNotContain(FindingCode.REPAIR_REFUSED);
+        assertThat(findingCodes(host)).doesNotContain(FindingCode.REPAIR_BLOCKED);
     }
 
     @Test
@@ -108,8 +108,8 @@ class RecoveryTest {
 
         assertThat(host.withReachableManagers(3).runSeconds(200).actionLog()).isEmpty();
         assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse result-unknown");
-        assertThat(findingCodes(host)).contains(FindingCode.REPAIR_REFUSED);
-        assertThat(findingCodes(host.restartDaemon().runSeconds(10))).doesNotContain(FindingCode.REPAIR_REFUSED);
+        assertThat(findingCodes(host)).contains(FindingCode.REPAIR_BLOCKED);
+        assertThat(findingCodes(host.restartDaemon().runSeconds(10))).doesNotContain(FindingCode.REPAIR_BLOCKED);
     }
 
     @Test
@@ -352,14 +352,14 @@ class RecoveryTest {
     @Test
     void reportsNoPendingRestartAfterFullRecovery() {
         assertThat(findingCodes(host.force().runSeconds(120)))
-                .doesNotContain(FindingCode.RESTART_PENDING, FindingCode.REPAIR_REFUSED);
+                .doesNotContain(FindingCode.RESTART_PENDING, FindingCode.REPAIR_BLOCKED);
     }
 
     @Test
     void reportsARestartThatIsLeftToTheOperatorUntilItIsDone() {
         RecoveryFixture withoutRestartCommand =
                 new RecoveryFixture(List.of()).force().runSeconds(70);
-        assertThat(findingCodes(withoutRestartCommand)).contains(FindingCode.REPAIR_REFUSED);
+        assertThat(findingCodes(withoutRestartCommand)).contains(FindingCode.REPAIR_BLOCKED);
         // The warning must outlast both the return of the managers and the recovery itself.
         withoutRestartCommand.moveTaskToReturnedManager();
         withoutRestartCommand.builder.advanceClock(Duration.ofDays(3));

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
  * on host 1 of three managers, beside the only task of the service "web". Initially all is healthy, and the
  * nodes m2 and m3 are <em>reachable</em>: their gossip port, which overlay networks need, accepts connections.
  *
- * <p>A finding is written as its code and its subject. The code {@code services-degraded} means that tasks are
- * missing or cannot be listed, and {@code service-unreached} that a task exists but does not serve clients.
+ * <p>A finding is written as its code and its subject. The code {@code service-degraded} means that tasks are
+ * missing or cannot be listed, and {@code service-unreachable} that a task exists but does not serve clients.
  */
 class ServiceFindingsTest {
 
@@ -63,7 +63,7 @@ class ServiceFindingsTest {
     @Test
     void reportsMissingReplica() {
         scaleWebToTwoReplicas();
-        assertThat(findingsAfterSeconds(0)).containsExactly("services-degraded web");
+        assertThat(findingsAfterSeconds(0)).containsExactly("service-degraded web");
     }
 
     @Test
@@ -89,14 +89,14 @@ class ServiceFindingsTest {
         assertThat(findingsAfterSeconds(120)).containsExactly("services-unknown swarm");
 
         scaleWebToTwoReplicas();
-        assertThat(findingsAfterSeconds(AFTER_SETTLING)).containsExactly("services-degraded web");
+        assertThat(findingsAfterSeconds(AFTER_SETTLING)).containsExactly("service-degraded web");
     }
 
     @Test
     void reportsMissingReplicaAndClosedGossipPortSeparately() {
         scaleWebToTwoReplicas();
         host.gossipPortOpen = false;
-        assertThat(findingsAfterSeconds(0)).containsExactly("services-degraded web", "network-broken host1");
+        assertThat(findingsAfterSeconds(0)).containsExactly("service-degraded web", "overlay-broken host1");
     }
 
     @Test
@@ -115,7 +115,7 @@ class ServiceFindingsTest {
     @Test
     void reportsFailureToListServicesAfterOneMinute() {
         host.builder.stub(new Query.ListServices(), new ApiReply.Refused<>(500, ""));
-        assertThat(findingsAfterSeconds(SERVICE_LIST_TIMEOUT_SECONDS)).containsExactly("services-degraded swarm");
+        assertThat(findingsAfterSeconds(SERVICE_LIST_TIMEOUT_SECONDS)).containsExactly("service-degraded swarm");
     }
 
     @Test
@@ -129,7 +129,7 @@ class ServiceFindingsTest {
     void reportsClosedGossipPortOnWorkerAfterThirtySeconds() {
         host.builder.withDocker(SwarmState.WORKER);
         host.gossipPortOpen = false;
-        assertThat(findingsAfterSeconds(GOSSIP_PORT_TIMEOUT_SECONDS)).containsExactly("network-broken m1");
+        assertThat(findingsAfterSeconds(GOSSIP_PORT_TIMEOUT_SECONDS)).containsExactly("overlay-broken m1");
     }
 
     @Test
@@ -148,7 +148,7 @@ class ServiceFindingsTest {
     @Test
     void reportsBrokenNetworkIfDownNodeIsStillReachable() {
         listHost3AsDown();
-        assertThat(findingsAfterSeconds(AFTER_SETTLING)).containsExactly("node-down host3", "network-broken host3");
+        assertThat(findingsAfterSeconds(AFTER_SETTLING)).containsExactly("node-down host3", "overlay-broken host3");
     }
 
     @Test
@@ -162,14 +162,14 @@ class ServiceFindingsTest {
     @Test
     void reportsBrokenNetworkIfReadyNodeIsUnreachable() {
         host.reachableNodes = Set.of("m2");
-        assertThat(findingsAfterSeconds(AFTER_SETTLING)).containsExactly("network-broken host3");
+        assertThat(findingsAfterSeconds(AFTER_SETTLING)).containsExactly("overlay-broken host3");
     }
 
     @Test
     void reportsPausedContainer() {
         TaskContainer paused = RuleFixtures.localContainer("web", /* paused= */ true);
         host.builder.stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(List.of(paused)));
-        assertThat(findingsAfterSeconds(0)).containsExactly("service-unreached web");
+        assertThat(findingsAfterSeconds(0)).containsExactly("service-unreachable web");
     }
 
     /** Clients connect to the VRRP MASTER's virtual address, but a host-mode port is open only where its task runs. */
