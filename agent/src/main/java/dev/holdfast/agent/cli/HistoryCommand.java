@@ -56,13 +56,15 @@ record HistoryCommand(Output output) implements Subcommand {
         String currentDay = "";
         for (Event event : events) {
             ZonedDateTime time = event.at().atZone(zone);
-            if (!currentDay.equals(DAY_FORMAT.format(time))) {
-                currentDay = DAY_FORMAT.format(time);
+            // The heading is repeated when daylight saving time begins or ends.
+            String day = DAY_FORMAT.format(time) + " (" + TextFormat.zoneName(time) + ")";
+            if (!currentDay.equals(day)) {
+                currentDay = day;
                 text.append(currentDay).append('\n');
             }
             text.append(String.format(
                     Locale.ROOT, "  %tT  %-16s  %s\n", time, event.kind().label(), event.text()));
         }
-        return events.isEmpty() ? "Nothing has happened yet.\n" : text.toString();
+        return events.isEmpty() ? "No events have been recorded yet.\n" : text.toString();
     }
 }

@@ -5,11 +5,13 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -146,16 +148,24 @@ public final class TextFormat {
         return String.join(", ", names.subList(0, names.size() - 1)) + " and " + names.getLast();
     }
 
-    /** Formats a past instant as its age and its local time, for example "5 min ago (14:03:10)". */
+    /** Formats a past instant as its age and its local time, for example "5 min ago (14:03:10 CET)". */
     public static String ago(Instant then, Clock clock) {
         return roughDuration(then.until(clock.instant()).toSeconds()) + " ago (" + localTime(then, clock) + ")";
     }
 
-    /** Formats an instant in the clock's time zone, and omits the date if it is today. */
+    /** Formats an instant in the clock's time zone, for example "14:03:10 CET". The date is omitted if it is today. */
     public static String localTime(Instant instant, Clock clock) {
         ZonedDateTime time = instant.truncatedTo(ChronoUnit.SECONDS).atZone(clock.getZone());
         return (time.toLocalDate().equals(LocalDate.now(clock)) ? "" : time.toLocalDate() + " ")
-                + time.format(DateTimeFormatter.ISO_LOCAL_TIME);
+                + time.format(DateTimeFormatter.ISO_LOCAL_TIME) + " " + zoneName(time);
+    }
+
+    /** Returns the abbreviation of the time zone, such as "CEST". A host without a configured zone uses "UTC". */
+    public static String zoneName(ZonedDateTime time) {
+        if (time.getZone().normalized() instanceof ZoneOffset offset) {
+            return offset.getTotalSeconds() == 0 ? "UTC" : "UTC" + offset;
+        }
+        return time.format(DateTimeFormatter.ofPattern("zzz", Locale.US));
     }
 
     /** Formats an instant in ISO 8601 with whole seconds. */

@@ -21,7 +21,6 @@ import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.runtime.text.JsonCodec;
-import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.address.AddressPolicy;
 import dev.holdfast.swarm.core.cluster.Claimant;
@@ -68,6 +67,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -122,8 +122,12 @@ public final class ScriptedCluster {
     }
 
     public void write(String heading, String text) {
-        transcript.append(TextFormat.localTime(now.wall(), clock()) + " " + heading + "\n"
+        transcript.append(timeOfDay() + " " + heading + "\n"
                 + text.indent(4).replaceAll(" +\n", "\n") + "\n");
+    }
+
+    private String timeOfDay() {
+        return String.format(Locale.ROOT, "%tT", now.wall().atZone(ZoneOffset.UTC));
     }
 
     public Clock clock() {
@@ -473,7 +477,7 @@ public final class ScriptedCluster {
 
         private void log(String line) {
             if (equals(hosts.getLast())) {
-                log.append(TextFormat.localTime(now.wall(), clock()) + " " + line + "\n");
+                log.append(timeOfDay() + " " + line + "\n");
             }
         }
 
