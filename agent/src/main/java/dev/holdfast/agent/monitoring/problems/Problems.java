@@ -35,7 +35,8 @@ public record Problems(ClusterReport report, List<Problem> all, List<Transition>
     public boolean isSettled() {
         return all.stream().noneMatch(problem -> problem.stage() == Problem.Stage.PENDING)
                 && !report.has(FindingCode.RECOVERY_IN_PROGRESS)
-                && !report.has(FindingCode.SERVICES_UNKNOWN);
+                && !report.has(FindingCode.SERVICE_STARTING)
+                && !report.has(FindingCode.CHECK_PENDING);
     }
 
     /** Returns whether the problems are settled, and none has ended so recently that it may come back. */

@@ -319,7 +319,7 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
     }
 
     public boolean areServicesKnown() {
-        return !isLeaderless() && !has(FindingCode.SERVICES_UNKNOWN) && !has(FindingCode.RECOVERY_IN_PROGRESS);
+        return !isLeaderless() && !has(FindingCode.SERVICE_STARTING) && !has(FindingCode.CHECK_PENDING) && !has(FindingCode.RECOVERY_IN_PROGRESS);
     }
 
     /** Returns whether there is a Swarm, and no host can list its nodes and services now. */

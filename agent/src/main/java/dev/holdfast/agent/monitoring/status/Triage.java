@@ -97,7 +97,7 @@ final class Triage {
                 .map(TaskMap.Node::host)
                 .toList();
         return switch (finding.code()) {
-            case NO_FAULT_TOLERANCE, SERVICES_UNKNOWN -> planned.inMaintenance() || !silentNodes.isEmpty();
+            case NO_FAULT_TOLERANCE, CHECK_PENDING -> planned.inMaintenance() || !silentNodes.isEmpty();
             case NODE_DOWN, OVERLAY_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST, NODE_RETURN_UNPROTECTED ->
                 silentNodes.contains(finding.subject());
             default -> false;

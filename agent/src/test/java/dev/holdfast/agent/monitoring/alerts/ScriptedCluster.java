@@ -563,9 +563,9 @@ public final class ScriptedCluster {
                     new HostReport.Network(List.of(node.address), Map.of("eth0", List.of(node.address + "/24"))));
             if (lacksMeasurement) {
                 Finding note = new Finding(
-                        FindingCode.SERVICES_UNKNOWN,
+                        FindingCode.CHECK_PENDING,
                         Finding.SWARM,
-                        "Some services are starting, or have not been checked yet",
+                        "The overlay networks have not been checked yet",
                         List.of());
                 JsonNode tree = JsonCodec.toTree(report);
                 tree.withArrayProperty("problems").add(JsonCodec.toTree(note));

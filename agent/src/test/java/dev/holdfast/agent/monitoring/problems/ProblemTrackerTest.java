@@ -83,7 +83,7 @@ class ProblemTrackerTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"SWARM_NO_LEADER", "DOCKER_DOWN", "SERVICES_UNKNOWN", "RECOVERY_IN_PROGRESS"})
+    @EnumSource(names = {"SWARM_NO_LEADER", "DOCKER_DOWN", "CHECK_PENDING", "RECOVERY_IN_PROGRESS"})
     void keepsAProblemThatCannotBeMeasured(FindingCode obstacle) {
         run(60, CRASH);
         Problems problems = run(600, finding(obstacle, Finding.SWARM));
@@ -98,7 +98,7 @@ class ProblemTrackerTest {
     void endsAProblemOfTheAgentWhileServicesStart(FindingCode code) {
         run(180, finding(code, "file"));
 
-        assertThat(run(35, finding(FindingCode.SERVICES_UNKNOWN, Finding.SWARM)).firing())
+        assertThat(run(35, finding(FindingCode.CHECK_PENDING, Finding.SWARM)).firing())
                 .isEmpty();
     }
 
@@ -142,7 +142,7 @@ class ProblemTrackerTest {
     @Test
     void isNotAllClearWhileAnythingIsPendingOrUnknown() {
         assertThat(run(5).isAllClear()).isTrue();
-        assertThat(run(5, finding(FindingCode.SERVICES_UNKNOWN, Finding.SWARM)).isAllClear())
+        assertThat(run(5, finding(FindingCode.CHECK_PENDING, Finding.SWARM)).isAllClear())
                 .isFalse();
         assertThat(run(5, finding(FindingCode.HOOK_FAILED, "hook")).isAllClear())
                 .isFalse();

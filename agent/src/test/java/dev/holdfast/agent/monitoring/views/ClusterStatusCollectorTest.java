@@ -107,9 +107,9 @@ class ClusterStatusCollectorTest {
     void addsNoRemedyToAFindingThatHasNone() {
         ObjectNode cluster =
                 collectFromOnePeer(Reports.withHostDefaults(Reports.parse("""
-        {"problems": [{"code": "services-unknown", "subject": "swarm", "title": "Some services are starting", "remedy": null}]}""")).toString());
+        {"problems": [{"code": "service-starting", "subject": "web", "title": "web is starting", "remedy": null}]}""")).toString());
 
-        assertThat(cluster.at("/problems/1/title").asText()).isEqualTo("Some services are starting");
+        assertThat(cluster.at("/problems/1/title").asText()).isEqualTo("web is starting");
         assertThat(cluster.at("/problems/1").hasNonNull("remedy")).isFalse();
     }
 

@@ -111,8 +111,10 @@ public enum FindingCode implements LabelledEnum {
     PORT_UNUSED(Severity.NOTE),
     /** A service is running fewer tasks than it should, or its tasks keep failing. */
     SERVICE_DEGRADED(Severity.ERROR),
-    /** Tasks are still starting or have not been checked yet, which delays the "resolved" notification. */
-    SERVICES_UNKNOWN(Severity.NOTE),
+    /** A service's tasks are still starting, or its ports have not been checked yet, so its health is unknown. */
+    SERVICE_STARTING(Severity.NOTE),
+    /** The state of a node or of the overlay networks is not known yet, shortly after an election or a node change. */
+    CHECK_PENDING(Severity.NOTE),
     /** A stateful service is not pinned to its host, so a reboot, crash or update could start it without its data. */
     SERVICE_NOT_PINNED(Severity.WARNING),
     /** You pinned a service, but the next deploy removes the constraint unless you add it to the stack file. */

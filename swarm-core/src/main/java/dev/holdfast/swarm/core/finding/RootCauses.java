@@ -1,43 +1,44 @@
 package dev.holdfast.swarm.core.finding;
 
-import static dev.holdfast.swarm.core.finding.FindingCode.VIP_CONFLICT;
-import static dev.holdfast.swarm.core.finding.FindingCode.VIP_LABEL_MISPLACED;
-import static dev.holdfast.swarm.core.finding.FindingCode.VIP_NOT_SERVED;
 import static dev.holdfast.swarm.core.finding.FindingCode.ADVERTISEMENTS_REJECTED;
 import static dev.holdfast.swarm.core.finding.FindingCode.ADVERTISEMENTS_REWRITTEN;
 import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_DISCARDED;
-import static dev.holdfast.swarm.core.finding.FindingCode.SPLIT_BRAIN_RISK;
-import static dev.holdfast.swarm.core.finding.FindingCode.TEMPORARY_PIN;
+import static dev.holdfast.swarm.core.finding.FindingCode.CHECK_PENDING;
+import static dev.holdfast.swarm.core.finding.FindingCode.DATA_HOST_UNAVAILABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_RULES_MISSING;
-import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_MISSING;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_INACCESSIBLE;
+import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_MISSING;
 import static dev.holdfast.swarm.core.finding.FindingCode.DUPLICATE_NAME;
 import static dev.holdfast.swarm.core.finding.FindingCode.FIREWALL_DROPS;
+import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_DESPITE_QUORUM;
 import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_EXTERNALLY;
-import static dev.holdfast.swarm.core.finding.FindingCode.RECOVERY_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_NOT_JOINED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
 import static dev.holdfast.swarm.core.finding.FindingCode.LARGE_PACKETS_LOST;
-import static dev.holdfast.swarm.core.finding.FindingCode.OVERLAY_BROKEN;
-import static dev.holdfast.swarm.core.finding.FindingCode.NO_FAILOVER_TARGET;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_ON_HOLD;
+import static dev.holdfast.swarm.core.finding.FindingCode.NO_FAILOVER_TARGET;
 import static dev.holdfast.swarm.core.finding.FindingCode.NO_FAULT_TOLERANCE;
+import static dev.holdfast.swarm.core.finding.FindingCode.OVERLAY_BROKEN;
 import static dev.holdfast.swarm.core.finding.FindingCode.OVERLAY_PACKETS_LOST;
 import static dev.holdfast.swarm.core.finding.FindingCode.PORTS_UNREACHABLE;
-import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_DESPITE_QUORUM;
+import static dev.holdfast.swarm.core.finding.FindingCode.RECOVERY_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_DEGRADED;
-import static dev.holdfast.swarm.core.finding.FindingCode.SERVICES_UNKNOWN;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_STARTING;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHABLE;
+import static dev.holdfast.swarm.core.finding.FindingCode.SPLIT_BRAIN_RISK;
 import static dev.holdfast.swarm.core.finding.FindingCode.SUBNET_OVERLAP;
 import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NODE_UNHEALTHY;
 import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NO_LEADER;
+import static dev.holdfast.swarm.core.finding.FindingCode.TEMPORARY_PIN;
 import static dev.holdfast.swarm.core.finding.FindingCode.TWO_LEADERS;
 import static dev.holdfast.swarm.core.finding.FindingCode.TWO_MASTERS;
-import static dev.holdfast.swarm.core.finding.FindingCode.DATA_HOST_UNAVAILABLE;
+import static dev.holdfast.swarm.core.finding.FindingCode.VIP_CONFLICT;
+import static dev.holdfast.swarm.core.finding.FindingCode.VIP_LABEL_MISPLACED;
+import static dev.holdfast.swarm.core.finding.FindingCode.VIP_NOT_SERVED;
 
 import java.util.Comparator;
 import java.util.HashMap;
@@ -115,7 +116,7 @@ public final class RootCauses {
 
     /** The symptoms of a Swarm that has lost a node. */
     private static final Set<FindingCode> LOST_NODE_SYMPTOMS =
-            Set.of(NO_FAULT_TOLERANCE, SERVICE_DEGRADED, SERVICES_UNKNOWN, SERVICE_UNREACHABLE, REPAIR_BLOCKED);
+            Set.of(NO_FAULT_TOLERANCE, SERVICE_DEGRADED, SERVICE_STARTING, CHECK_PENDING, SERVICE_UNREACHABLE, REPAIR_BLOCKED);
 
     /** The known links in order of precedence. The first match determines the cause of a finding. */
     private static final List<Link> LINKS = List.of(
@@ -150,7 +151,7 @@ public final class RootCauses {
             new Link(HOST_FAILURES, Match.ALWAYS, DATA_HOST_UNAVAILABLE, TEMPORARY_PIN, NODE_ON_HOLD),
             new Link(Set.of(NODE_DOWN), Match.UNLOCATED, LOST_NODE_SYMPTOMS),
             new Link(Set.of(NODE_DOWN), Match.ON_FAULTY_HOSTS, LOST_NODE_SYMPTOMS),
-            new Link(HOST_FAILURES, Match.ALWAYS, NO_FAULT_TOLERANCE, SERVICES_UNKNOWN),
+            new Link(HOST_FAILURES, Match.ALWAYS, NO_FAULT_TOLERANCE, SERVICE_STARTING, CHECK_PENDING),
             // A manual --force-new-cluster is listed under the damage that it has done.
             new Link(Set.of(CHANGES_DISCARDED, FORCED_DESPITE_QUORUM), Match.ALWAYS, FORCED_EXTERNALLY),
             new Link(Set.of(FORCED_EXTERNALLY), Match.ALWAYS, NO_FAULT_TOLERANCE),

@@ -61,8 +61,15 @@ public final class ServiceFindings {
         FindingCode code = key.code();
         String name = key.subject();
         return switch (code) {
-            case SERVICES_UNKNOWN ->
-                new Finding(code, name, "Some services are starting, or have not been checked yet", detail, List.of());
+            case SERVICE_STARTING -> new Finding(code, name, name + " is starting", detail, List.of());
+            case CHECK_PENDING ->
+                new Finding(
+                        code,
+                        name,
+                        name.equals(Finding.SWARM)
+                                ? "The overlay networks have not been checked yet"
+                                : name + " has not reported to the Swarm leader yet",
+                        List.of());
             case NODE_DOWN ->
                 new Finding(code, name, "The Swarm's leader does not hear Docker on " + name, Advice.remedy(code));
             case OVERLAY_BROKEN ->
@@ -213,14 +220,16 @@ public final class ServiceFindings {
      * that clients cannot reach running tasks.
      */
     private static Key keyOf(CheckResult fault, SwarmSnapshot snapshot, String thisHost) {
-        if (fault.state() == CheckResult.State.NOT_KNOWN_YET) {
-            return new Key(FindingCode.SERVICES_UNKNOWN, Finding.SWARM);
-        }
         String host = fault.nodeId()
                 .flatMap(snapshot::node)
                 .flatMap(SwarmNode::hostname)
                 .orElse(thisHost);
         String service = fault.service().orElse(thisHost);
+        if (fault.state() == CheckResult.State.NOT_KNOWN_YET) {
+            return fault.service().isPresent()
+                    ? new Key(FindingCode.SERVICE_STARTING, service)
+                    : new Key(FindingCode.CHECK_PENDING, fault.nodeId().isPresent() ? host : Finding.SWARM);
+        }
         return switch (fault.kind()) {
             case LIST -> new Key(FindingCode.SERVICE_DEGRADED, Finding.SWARM);
             case NODE -> new Key(FindingCode.NODE_DOWN, host);

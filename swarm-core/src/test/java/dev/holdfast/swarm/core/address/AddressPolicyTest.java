@@ -998,7 +998,7 @@ class AddressPolicyTest {
             });
 
             runSeconds(PROPAGATION_SECONDS);
-            assertThat(codes()).containsExactly(FindingCode.SERVICES_UNKNOWN);
+            assertThat(codes()).containsExactly(FindingCode.SERVICE_STARTING);
             assertThat(runSeconds(DOWN_SECONDS)).containsOnly(FIT);
             assertThat(findings())
                     .containsExactly(
@@ -1017,7 +1017,7 @@ class AddressPolicyTest {
             startTask();
 
             runSeconds(119);
-            assertThat(codes()).containsExactly(FindingCode.SERVICES_UNKNOWN);
+            assertThat(codes()).containsExactly(FindingCode.SERVICE_STARTING);
             runSeconds(1);
             assertThat(codes()).containsExactly(FindingCode.SERVICE_UNREACHABLE);
         }

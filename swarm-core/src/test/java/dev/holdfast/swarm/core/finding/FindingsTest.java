@@ -56,7 +56,7 @@ class FindingsTest {
 
     /** A new leader lists a node as UNKNOWN until its first heartbeat. That is not a failure of the node. */
     @ParameterizedTest
-    @CsvSource({"UNKNOWN, SERVICES_UNKNOWN", "DOWN, NODE_DOWN"})
+    @CsvSource({"UNKNOWN, CHECK_PENDING", "DOWN, NODE_DOWN"})
     void distinguishesUnknownNodeFromDownNode(NodeState state, FindingCode expected) {
         SwarmNode worker = new NodeBuilder(2).state(state).build();
         WorldBuilder builder = new WorldBuilder()
@@ -67,6 +67,6 @@ class FindingsTest {
                 // A single manager always gets this note.
                 .filteredOn(code -> code != FindingCode.NO_FAULT_TOLERANCE)
                 .startsWith(expected)
-                .containsOnly(expected, FindingCode.SERVICES_UNKNOWN);
+                .containsOnly(expected, FindingCode.CHECK_PENDING);
     }
 }

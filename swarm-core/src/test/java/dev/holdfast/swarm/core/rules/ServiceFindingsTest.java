@@ -86,7 +86,7 @@ class ServiceFindingsTest {
     @Test
     void doesNotWaitForThePortOfAServiceThatHasLostTasks() {
         host.builder.stub(new Query.ProbeServicePorts(), Map.of());
-        assertThat(findingsAfterSeconds(120)).containsExactly("services-unknown swarm");
+        assertThat(findingsAfterSeconds(120)).containsExactly("service-starting web");
 
         scaleWebToTwoReplicas();
         assertThat(findingsAfterSeconds(AFTER_SETTLING)).containsExactly("service-degraded web");
@@ -155,7 +155,7 @@ class ServiceFindingsTest {
     void clearsFindingsWhenNodeReturns() {
         listHost3AsDown();
         host.runSeconds(AFTER_SETTLING).withReachableManagers(3);
-        assertThat(findingsAfterSeconds(0)).containsExactly("services-unknown swarm");
+        assertThat(findingsAfterSeconds(0)).containsExactly("check-pending swarm");
         assertThat(findingsAfterSeconds(SETTLE_SECONDS)).isEmpty();
     }
 
@@ -227,7 +227,7 @@ class ServiceFindingsTest {
     void reportsMissingChecksAfterNodesChange() {
         host.withReachableManagers(2); // Host 3 is removed.
 
-        assertThat(findingsAfterSeconds(SETTLE_SECONDS - 1)).containsExactly("services-unknown swarm");
+        assertThat(findingsAfterSeconds(SETTLE_SECONDS - 1)).containsExactly("check-pending swarm");
         assertThat(findingsAfterSeconds(1)).isEmpty();
     }
 
