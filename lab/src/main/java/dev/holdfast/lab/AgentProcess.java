@@ -326,7 +326,7 @@ public final class AgentProcess implements AutoCloseable {
         Await.until("the agent of " + host + " to see " + state, limit, () -> swarmStateIs(state));
     }
 
-    /** Waits until it has counted a decision not to force for that reason, for example {@code witness-silent}. */
+    /** Waits until it has counted a decision not to force for that reason, for example {@code witness-unreachable}. */
     public void awaitRefusal(String reason, Duration limit) {
         Await.until(
                 "the agent of " + host + " to refuse to heal: " + reason,

@@ -65,7 +65,7 @@ class HealingTest {
         assertThat(engineB.changingCalls()).isEqualTo(callsOfB);
         // The one that is cut off has lost its leader as well, still holds the address, and nobody answers it.
         agentA.awaitSwarmState("NO_LEADER", LIMIT);
-        agentA.awaitRefusal("witness-silent", LIMIT);
+        agentA.awaitRefusal("witness-unreachable", LIMIT);
 
         agentB.reload(SwarmStatesTest.config(b, 100, engineB.url(), engineB.restartSetting()));
         agentB.process().awaitLine("quorum healed", LIMIT);
@@ -80,7 +80,7 @@ class HealingTest {
         assertThat(engineA.changingCalls()).isEqualTo(callsOfA);
         assertThat(agentA.forceCalls()).isZero();
         assertThat(agentA.swarmStateIs("NO_LEADER")).isTrue();
-        assertThat(agentA.status().toString()).contains("witness-silent");
+        assertThat(agentA.status().toString()).contains("witness-unreachable");
 
         // Back again it is MASTER at once, while its engine says "no leader" for up to 20 s: the moment for a second
         // force.
@@ -195,7 +195,7 @@ class HealingTest {
                 "the forecast",
                 LIMIT,
                 () -> worker.tryCommand("whatif", "--lose", "a").out().contains("b heals it"));
-        assertThat(worker.command("whatif", "--lose", "a,gateway")).contains("b does not heal it", "witness-silent");
+        assertThat(worker.command("whatif", "--lose", "a,gateway")).contains("b does not heal it", "witness-unreachable");
 
         engines.getFirst().host().link().cut();
         Await.until("b to lead", LIMIT, () -> Swarm.leads(left));

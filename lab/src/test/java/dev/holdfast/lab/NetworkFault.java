@@ -23,7 +23,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
             } else {
                 QuorumLoss.awaitHealed(trial, others.getFirst(), since);
             }
-            trial.agent(leader).awaitRefusal("manager-hidden", Await.LIMIT);
+            trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
             trial.waitOutHold();
             trial.assertForces(quorumLeft ? 0 : 1);
             restored(trial);
@@ -42,7 +42,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                 SwarmCluster.awaitLeader(others, Await.LIMIT);
                 trial.took("leader", since);
             }
-            trial.agent(leader).awaitRefusal("witness-silent", Await.LIMIT);
+            trial.agent(leader).awaitRefusal("witness-unreachable", Await.LIMIT);
             trial.waitOutHold();
             trial.assertForces(0);
             restored(trial);
@@ -61,7 +61,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
             for (Dockerd other : trial.managersBut(List.of(leader))) {
                 host.exec("ip", "route", "add", other.host().address(), "dev", "overlap");
             }
-            trial.agent(leader).awaitRefusal("manager-hidden", Await.LIMIT);
+            trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
             trial.waitOutHold();
             trial.assertForces(0);
             host.exec("ip", "link", "delete", "overlap");
@@ -86,7 +86,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                                     .read("holdfast.conf")
                                     .replace("/24", "/32")));
             setPrefix(host, 24, 32, gateway);
-            trial.agent(leader).awaitRefusal("manager-hidden", Await.LIMIT);
+            trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
             trial.waitOutHold();
             trial.assertForces(0);
             setPrefix(host, 32, 24, gateway);
@@ -130,7 +130,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                     "net.ipv4.ip_forward=1",
                     "net.ipv4.conf.eth0.proxy_arp_pvlan=1",
                     "net.ipv4.neigh.eth0.proxy_delay=0");
-            trial.agent(leader).awaitRefusal("manager-hidden", Await.LIMIT);
+            trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
             trial.waitOutHold();
             trial.assertForces(0);
             gateway.exec("sysctl", "-qw", "net.ipv4.conf.eth0.proxy_arp_pvlan=0");

@@ -107,7 +107,7 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
         // A side that must not heal has had the time to know that it has no leader, and to wait.
         for (int side : List.of(0, 1)) {
             if (!isQuorum(side) && !healing().contains(side)) {
-                trial.agent(sides.get(side).getFirst()).awaitRefusal("witness-silent", SwarmTrial.RAFT);
+                trial.agent(sides.get(side).getFirst()).awaitRefusal("witness-unreachable", SwarmTrial.RAFT);
             }
         }
         trial.waitOutHold();

@@ -154,7 +154,7 @@ class RepairsTest {
                     awaitChecked(trial);
                     SwarmTrial.pass(SwarmTrial.SOON);
                     trial.manager(2).host().link().cut();
-                    trial.agent(master).process().awaitLine("[services-run]", REPAIR);
+                    trial.agent(master).process().awaitLine("[services-still-running]", REPAIR);
                     assertThat(trial.agent(master).command("status", "localhost"))
                             .containsPattern(
                                     "Services: +\\d services ran before, and all run.*; a force would stop \\d container");

@@ -122,7 +122,7 @@ class SwarmMatrixSoakTest {
             trial.agent(master).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
             SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
             trial.assertForces(0);
-            trial.agent(master).awaitRefusal("manager-hidden", SwarmTrial.SOON);
+            trial.agent(master).awaitRefusal("manager-may-be-blocked", SwarmTrial.SOON);
             // Their adverts end, but their quorum lives on.
             others.reversed().forEach(engine -> trial.agent(engine).terminate());
             SwarmTrial.pass(Duration.ofMinutes(1));

@@ -119,7 +119,7 @@ class ViewsAgreeTest {
 
             trial.cluster().gateway().link().cut();
             trial.configure(trial.manager(3), "");
-            last.awaitRefusal("witness-silent", SwarmTrial.RAFT);
+            last.awaitRefusal("witness-unreachable", SwarmTrial.RAFT);
             assertAllViewsSay(
                     List.of(last), "host-unreachable", "no-failover-target", "swarm-no-leader", "recovery-blocked");
             assertThat(last.command("status"))

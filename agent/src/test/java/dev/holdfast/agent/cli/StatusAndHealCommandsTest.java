@@ -60,7 +60,7 @@ class StatusAndHealCommandsTest {
              "policy": "observe",
              "plan": "would-force", "reason": "quorum-lost", "explanation": "new cluster", "attempts": 1,
              "lastForce": {"at": "2020-01-01T00:00:00Z", "result": "failure"},
-             "refusals": {"witness-silent": 2}, "managers": []}""";
+             "refusals": {"witness-unreachable": 2}, "managers": []}""";
 
     private static final String HOST_STATUS = """
             {"node": "a", "version": "1", "instances": [
@@ -239,7 +239,7 @@ class StatusAndHealCommandsTest {
                         "Now: would force [quorum-lost]: new cluster\n",
                         "To do: Turn healing on with sudo holdfast set policy guarded",
                         "Forces: 1 in a row; the last one ",
-                        "Refused since the start: witness-silent 2\n",
+                        "Refused since the start: witness-unreachable 2\n",
                         "Repairs:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n");
     }
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class SummaryTest {
 
     private static final String JOURNAL = """
-            {"at":"2027-01-02T10:00:00Z","event":"decision","rule":"force","reason":"services-run"}
+            {"at":"2027-01-02T10:00:00Z","event":"decision","rule":"force","reason":"services-still-running"}
             {"at":"2027-01-02T10:00:01Z","event":"before","id":"01","action":"pause","reason":"away"}
             {"at":"2027-01-02T10:00:02Z","event":"after","id":"01","action":"pause","reason":"away","result":"failure","begun":"2027-01-02T10:00:01Z"}
             {"at":"2027-01-02T10:00:04Z","event":"after","id":"02","action":"pause","reason":"away","result":"success","begun":"2027-01-02T10:00:03Z"}

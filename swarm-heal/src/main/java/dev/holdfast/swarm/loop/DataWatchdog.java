@@ -162,7 +162,7 @@ public record DataWatchdog(
             LOG.warn(
                     "Swarm: the watchdog has pinned {} [{}]",
                     Operation.ServicePin.describe(applied),
-                    Reason.KEEP_WITH_DATA.label());
+                    Reason.PIN_NEEDED.label());
         }
         return applied.size() == pins.size();
     }

@@ -261,7 +261,7 @@ final class Executor {
      * host's wait ends at once.
      */
     private static boolean hasPriorityOverConflictingPeer(Plan plan, World current) {
-        if (plan instanceof Plan.Wait wait && wait.reason() == Reason.OTHER_HOST_ACTS) {
+        if (plan instanceof Plan.Wait wait && wait.reason() == Reason.OTHER_HOST_ACTING) {
             boolean thisHostMustBackOff = current.now().isBefore(wait.until());
             return !thisHostMustBackOff;
         }

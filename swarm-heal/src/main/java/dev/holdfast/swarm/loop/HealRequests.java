@@ -129,7 +129,7 @@ public final class HealRequests {
      */
     private <T> T runExclusively(Supplier<T> work, Function<Plan, T> onBusy) {
         if (!busy.compareAndSet(false, true)) {
-            return onBusy.apply(new Plan.Refuse(Reason.CHANGE_UNDER_WAY, "another holdfast heal now"));
+            return onBusy.apply(new Plan.Refuse(Reason.CHANGE_IN_PROGRESS, "another holdfast heal now"));
         }
         try {
             world.submit(new Observation.OperatorRequested(OperatorRequest.GATHER_EVIDENCE));
@@ -195,7 +195,7 @@ public final class HealRequests {
             return ended ? Optional.of(new Outcome(force.get().act(), force)) : Optional.empty();
         }
         boolean timedOut = submittedAt.hasReachedAge(START_TIMEOUT, current.now());
-        Plan plan = timedOut ? new Plan.Refuse(Reason.CHANGE_UNDER_WAY) : decide(current);
+        Plan plan = timedOut ? new Plan.Refuse(Reason.CHANGE_IN_PROGRESS) : decide(current);
         // Stale evidence is no final refusal, because the reconciler keeps refreshing the queries.
         boolean mayStillStart = plan instanceof Plan.Act || plan.reason() == Reason.STALE_EVIDENCE;
         return mayStillStart ? Optional.empty() : Optional.of(new Outcome(plan, Optional.empty()));

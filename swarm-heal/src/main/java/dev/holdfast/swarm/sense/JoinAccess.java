@@ -40,7 +40,7 @@ public sealed interface JoinAccess {
                 && filterInParallel(environment, query.managersToProbe(), environment.managerProbe()::isPortOpen)
                         .isEmpty()) {
             return Optional.of(new Plan.Refuse(
-                    Reason.MANAGERS_OUT_OF_REACH,
+                    Reason.MANAGERS_UNREACHABLE,
                     "is the interface of " + query.formerNode().address().orElse("this node") + " down?"));
         }
         return switch (request(environment, query.formerNode(), query.agents())) {
@@ -60,7 +60,7 @@ public sealed interface JoinAccess {
             denials.add(access);
         }
         if (denials.isEmpty()) {
-            return denied(Reason.NOT_READMITTED, "no other agent sees a leader of this cluster");
+            return denied(Reason.REJOIN_REJECTED, "no other agent sees a leader of this cluster");
         }
         return denials.getFirst();
     }
@@ -68,7 +68,7 @@ public sealed interface JoinAccess {
     private static JoinAccess requestFrom(HealEnvironment environment, OwnNode formerNode, String agent) {
         Optional<SwarmCa> ca = formerNode.cluster().flatMap(SwarmCa::of);
         if (ca.isEmpty()) {
-            return denied(Reason.AUTHORITY_UNKNOWN);
+            return denied(Reason.CA_UNKNOWN);
         }
         Optional<JoinTokens> savedTokens = SavedJoinTokens.load(environment);
         if (savedTokens.isEmpty()) {
@@ -92,14 +92,14 @@ public sealed interface JoinAccess {
             if (reason.equals(Reason.JOIN_TOKEN_ROTATED.label())) {
                 return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
             }
-            if (reason.equals(Reason.CHANGE_UNDER_WAY.label())) {
+            if (reason.equals(Reason.CHANGE_IN_PROGRESS.label())) {
                 // This refusal is temporary, so the request may be repeated without a backoff.
                 Timestamp retryFrom = environment.clock().timestamp();
                 return new Denied(
-                        new Plan.Wait(Reason.CHANGE_UNDER_WAY, detail.map(text -> agent + ": " + text), retryFrom));
+                        new Plan.Wait(Reason.CHANGE_IN_PROGRESS, detail.map(text -> agent + ": " + text), retryFrom));
             }
         }
-        return denied(Reason.NOT_READMITTED, agent + ": " + reply.describeFailure());
+        return denied(Reason.REJOIN_REJECTED, agent + ": " + reply.describeFailure());
     }
 
     /** Narrows the agent's offer to the managers that are reachable and have a certificate from the Swarm's CA. */
@@ -112,10 +112,10 @@ public sealed interface JoinAccess {
                 reachable,
                 manager -> environment.managerProbe().isManagerOf(authority, manager, Optional.of(formerNode.id())));
         if (reachable.isEmpty()) {
-            return denied(Reason.MANAGERS_OUT_OF_REACH, managers.toString());
+            return denied(Reason.MANAGERS_UNREACHABLE, managers.toString());
         }
         if (verified.isEmpty()) {
-            return denied(Reason.ANOTHER_SWARM, "as " + agent + " says");
+            return denied(Reason.CA_MISMATCH, "as " + agent + " says");
         }
         return new Granted(offer.token(), verified);
     }

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
  */
 class JournalFormatTest {
     private static final Plan.Act DEMOTION =
-            new Plan.Act(new Operation.Demote("m3"), Reason.OLD_ENTRY, RequiredPolicy.AT_LEAST_MANUAL, "detail");
+            new Plan.Act(new Operation.Demote("m3"), Reason.STALE_NODE_ENTRY, RequiredPolicy.AT_LEAST_MANUAL, "detail");
 
     private final InMemoryStateFolder folder = new InMemoryStateFolder();
     private final FakeClock clock = new FakeClock();
@@ -93,7 +93,7 @@ class JournalFormatTest {
         List<Plan> plans = List.of(
                 Plan.nothingToDo(),
                 new Plan.Wait(Reason.HOLD, "detail", clock.timestamp()),
-                new Plan.Refuse(Reason.WITNESS_SILENT, "detail"),
+                new Plan.Refuse(Reason.WITNESS_UNREACHABLE, "detail"),
                 DEMOTION,
                 new Plan.WouldAct(DEMOTION));
         assertThat(plans).as("one sample of each kind of plan").hasSameSizeAs(Plan.class.getPermittedSubclasses());

@@ -51,7 +51,7 @@ class JournalTest {
 
     /** The sample operation. Its umlaut lets a truncation fall within a UTF-8 character. */
     private static final Plan.Act DEMOTION =
-            new Plan.Act(new Operation.Demote("Zürich"), Reason.OLD_ENTRY, RequiredPolicy.ANY);
+            new Plan.Act(new Operation.Demote("Zürich"), Reason.STALE_NODE_ENTRY, RequiredPolicy.ANY);
 
     @TempDir
     Path directory;
@@ -131,9 +131,9 @@ class JournalTest {
                 []
                 42
                 {"event":"before"}
-                {"action":"demote","reason":"old-entry","id":"1","at":"yesterday","call":{"subject":"m"}}
-                {"action":"demote","reason":"old-entry","id":"2","at":"2026-03-01T00:00:00Z","call":{}}
-                {"action":"demote","reason":"old-entry","id":"3","at":"-999999999-01-01T00:00:00Z","call":{"subject":"m"}}
+                {"action":"demote","reason":"stale-node-entry","id":"1","at":"yesterday","call":{"subject":"m"}}
+                {"action":"demote","reason":"stale-node-entry","id":"2","at":"2026-03-01T00:00:00Z","call":{}}
+                {"action":"demote","reason":"stale-node-entry","id":"3","at":"-999999999-01-01T00:00:00Z","call":{"subject":"m"}}
                 \0\0\0
                 """);
         // Entry 1 has an invalid time, and entry 2 lacks its argument. Entry 3 is absurdly old, but valid.
@@ -156,7 +156,7 @@ class JournalTest {
         for (int i = 0; i < 40; i++) {
             journal.noteDecision(
                     Rules.FORCE,
-                    new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(100_000)),
+                    new Plan.Refuse(Reason.WITNESS_UNREACHABLE, "x".repeat(100_000)),
                     Optional.of(SwarmState.NO_LEADER));
             journal.flushNotes();
         }
@@ -306,7 +306,7 @@ class JournalTest {
         ActionHistory.Entry first = readEntries().getFirst();
         journal.recordSettled(ActionHistory.EMPTY.with(first.end(Result.SUCCESS, "", first.endedAt())));
         journal.noteDecision(
-                Rules.FORCE, new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(ROTATION_BYTES)), Optional.empty());
+                Rules.FORCE, new Plan.Refuse(Reason.WITNESS_UNREACHABLE, "x".repeat(ROTATION_BYTES)), Optional.empty());
         journal.flushNotes();
         assertThat(readEntries())
                 .extracting(ActionHistory.Entry::result)

@@ -114,8 +114,8 @@ class JoinAccessTest {
             W, X, true,  ours,   join-token-rotated
             W, X, false, ours,   join-token-rotated
             X, M, false, ours,   join-token-rotated
-            W, M, true,  theirs, another-swarm
-            W, M, true,  ,       managers-out-of-reach
+            W, M, true,  theirs, ca-mismatch
+            W, M, true,  ,       managers-unreachable
             """)
     void joinsOnlyWhereTheSavedTokenIsValid(
             String worker, String manager, boolean asManager, String managerCa, String expected) {
@@ -206,7 +206,7 @@ class JoinAccessTest {
     void triesNextAgentAfterDenial() {
         for (PeerReply scriptedReply : List.of(
                 new PeerReply.NoAnswer(""),
-                PeerReply.refused(Reason.CHANGE_UNDER_WAY),
+                PeerReply.refused(Reason.CHANGE_IN_PROGRESS),
                 TOKENS.createAdmission("m1", /* asManager= */ true, List.of()))) {
             assertThat(JoinAccess.request(environment(scriptedReply, "ours"), FORMER_NODE, List.of(SCRIPTED_AGENT)))
                     .isInstanceOf(JoinAccess.Denied.class);
@@ -223,7 +223,7 @@ class JoinAccessTest {
         Optional<Plan> blocker = JoinAccess.findBlocker(
                 managersUnreachable, new Query.RequestReadmission(FORMER_NODE, List.of(ADMITTING_AGENT), MANAGERS));
 
-        assertThat(blocker.map(Plan::reason)).contains(Reason.MANAGERS_OUT_OF_REACH);
+        assertThat(blocker.map(Plan::reason)).contains(Reason.MANAGERS_UNREACHABLE);
         assertThat(askedAgents).isEmpty();
     }
 

@@ -158,9 +158,9 @@ final class EndStateChecker {
         }
         // Agents keep two Swarms on purpose if the one to abandon has a quorum of several managers or holds changes
         // that would be lost, or if neither Swarm has the newer state.
-        boolean forkKept = isAnyAgentRefusing(Reason.FORK_IS_A_QUORUM, Reason.OBJECTS_WOULD_BE_LOST)
+        boolean forkKept = isAnyAgentRefusing(Reason.SPLIT_BRAIN_HAS_QUORUM, Reason.OBJECTS_WOULD_BE_LOST)
                 || branchesWithLeader.stream()
-                        .allMatch(branch -> branch.leader.host.isRefusing(Reason.FORKS_OF_EQUAL_AGE));
+                        .allMatch(branch -> branch.leader.host.isRefusing(Reason.SPLIT_BRAIN_TIED));
         if (branchesWithLeader.size() > 1) {
             addViolation(
                     Violation.Kind.TWO_SWARMS,
@@ -193,7 +193,7 @@ final class EndStateChecker {
                         Exemption.SWITCHED_OFF.when(mustRejoin && isRejoinDisabled()),
                         Exemption.LEADER_UNSEEN.when(mustRejoin && tokenVisibleSeconds[docker.host.id] == 0),
                         Exemption.MEMBER_UNSEEN.when(
-                                joinedOverruledQuorum(docker, branch) && docker.host.isRefusing(Reason.NOT_READMITTED)),
+                                joinedOverruledQuorum(docker, branch) && docker.host.isRefusing(Reason.REJOIN_REJECTED)),
                         Exemption.REPLICAS_WITH_DATA.when(mustRejoin && scenario.hasReplicasWithData()));
             }
         }

@@ -59,7 +59,7 @@ final class OperationEvents {
                 if (isNew(pinKey, timeline)) {
                     Description text = Description.of(
                                     self, self + " pins " + Operation.ServicePin.describe(List.of(pin)))
-                            .because(Reason.KEEP_WITH_DATA.text());
+                            .because(Reason.PIN_NEEDED.text());
                     Duration age = world.now().since(entry.endedAt());
                     events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));
                 }

@@ -148,6 +148,6 @@ final class QuorumFindings {
     }
 
     private static boolean waitsForHosts(PlanReport plan) {
-        return plan.hasReason(Reason.SERVICES_RUN) || plan.hasReason(Reason.EXPECTED_BACK);
+        return plan.hasReason(Reason.SERVICES_STILL_RUNNING) || plan.hasReason(Reason.PLANNED_OUTAGE);
     }
 }

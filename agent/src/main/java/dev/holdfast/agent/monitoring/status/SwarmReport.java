@@ -53,10 +53,10 @@ public record SwarmReport(
     private static final Set<Reason> ONLY_FOR_AUTOMATIC_RECOVERY = Set.of(
             Reason.NO_WITNESS,
             Reason.WITNESS_IS_SELF,
-            Reason.WITNESS_ELSEWHERE,
-            Reason.WITNESS_SILENT,
+            Reason.WITNESS_ON_OTHER_NETWORK,
+            Reason.WITNESS_UNREACHABLE,
             Reason.BETTER_CANDIDATE,
-            Reason.OTHER_HOST_HEALS,
+            Reason.RECOVERY_DELEGATED,
             Reason.OTHER_MASTER);
 
     /**

@@ -44,7 +44,7 @@ class MessageComposerTest {
         return Stream.of(
                 Arguments.of("guarded", "wait", "hold", lost + switchOn),
                 Arguments.of("manual", "wait", "hold", manual),
-                Arguments.of("manual", "wait", "services-run", manual),
+                Arguments.of("manual", "wait", "services-still-running", manual),
                 Arguments.of("manual", "would-force", "quorum-lost", manual),
                 Arguments.of("manual", "refuse", "no-witness", manual),
                 Arguments.of(
@@ -57,7 +57,7 @@ class MessageComposerTest {
                 Arguments.of(
                         "guarded",
                         "wait",
-                        "expected-back",
+                        "planned-outage",
                         lost
                                 + " Holdfast waits up to 20 s more for the other managers, and then repairs the Swarm."
                                 + switchOn

@@ -174,7 +174,7 @@ final class SampleReports {
                 plan("wait"),
                 force(),
                 Optional.of(services()),
-                Map.of("witness-silent", 3L),
+                Map.of("witness-unreachable", 3L),
                 membership());
     }
 
@@ -218,7 +218,7 @@ final class SampleReports {
         return new RepairReport(
                 List.of(new RepairReport.RuleStatus("rejoin", plan("would-leave"))),
                 List.of(new RepairReport.HoldStatus(
-                        "cube02", Reason.OLD_TASKS_RUN, Availability.PAUSE, Optional.of(290L))));
+                        "cube02", Reason.OLD_TASKS_RUNNING, Availability.PAUSE, Optional.of(290L))));
     }
 
     private static PeersStatus peers() {

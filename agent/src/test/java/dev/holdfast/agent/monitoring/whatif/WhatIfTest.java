@@ -126,9 +126,9 @@ class WhatIfTest {
             B              | stays on a              | true  | ''
             gateway        | stays on a              | true  | ''
             a b            | moves to c              | false | quorum-lost
-            a b 10.0.1.254 | moves to c              | false | witness-silent
+            a b 10.0.1.254 | moves to c              | false | witness-unreachable
             a b c          | no host can take it     | false | not-master
-            eth1           | stays on a              | false | witness-silent
+            eth1           | stays on a              | false | witness-unreachable
             10.0.0.0/24    | its network is down     | true  | ''
             """)
     void predictsAddressQuorumAndHealing(String lost, String addressOutcome, boolean keepsQuorum, String healReason) {
@@ -273,7 +273,7 @@ class WhatIfTest {
         if (loss.witnesses().isEmpty() && loss.cutOff().isEmpty()) {
             return reply(PeerReply.Forecast.Verdict.FORCE, Reason.QUORUM_LOST);
         }
-        return reply(PeerReply.Forecast.Verdict.REFUSE, Reason.WITNESS_SILENT);
+        return reply(PeerReply.Forecast.Verdict.REFUSE, Reason.WITNESS_UNREACHABLE);
     }
 
     private static PeerReply reply(PeerReply.Forecast.Verdict verdict, Reason reason) {

@@ -140,7 +140,7 @@ public final class DataSafety {
         }
         return Optional.of(new Plan.Act(
                 new Operation.Pin(pins),
-                Reason.KEEP_WITH_DATA,
+                Reason.PIN_NEEDED,
                 RequiredPolicy.ANY,
                 Operation.ServicePin.describe(pins)));
     }

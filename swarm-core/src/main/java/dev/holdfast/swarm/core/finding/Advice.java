@@ -112,8 +112,8 @@ public final class Advice {
         String healNow = "sudo holdfast heal now";
         return Optional.ofNullable(
                 switch (reason) {
-                    case SERVICES_RUN,
-                            EXPECTED_BACK,
+                    case SERVICES_STILL_RUNNING,
+                            PLANNED_OUTAGE,
                             NEWER_STATE_UNREACHABLE,
                             BOOT_GRACE,
                             RETURN_GRACE,
@@ -127,15 +127,15 @@ public final class Advice {
                                 + healNow;
                     case DATA_AT_RISK, DATA_UNKNOWN ->
                         "If the others stay away and you accept that risk, run " + healNow;
-                    case QUORUM_STILL_POSSIBLE, QUORUM_WITHOUT_US ->
+                    case QUORUM_STILL_POSSIBLE, OTHERS_MAY_HAVE_QUORUM ->
                         "If no leader appears, stop Docker on the managers that hang (systemctl stop docker.socket docker). They then count as lost.";
-                    case AGENT_NOT_ASKED ->
+                    case AGENT_NOT_REPORTING ->
                         "Let both hosts join, and open the agents' port (usually 9652). If no agent runs there, run "
                                 + healNow;
-                    case MANAGER_HIDDEN ->
+                    case MANAGER_MAY_BE_BLOCKED ->
                         "Ping those hosts in both directions, and open port 2377 (TCP) on all. If their Docker is dead, run "
                                 + healNow;
-                    case NO_WITNESS, WITNESS_IS_SELF, WITNESS_ELSEWHERE, WITNESS_SILENT ->
+                    case NO_WITNESS, WITNESS_IS_SELF, WITNESS_ON_OTHER_NETWORK, WITNESS_UNREACHABLE ->
                         "Name a device on the Swarm's network that is always on, such as the router: sudo holdfast set witnesses ADDRESS";
                     case ADVERTISE_ADDRESS_UNKNOWN,
                             ADVERTISE_ADDRESS_IS_VIP,

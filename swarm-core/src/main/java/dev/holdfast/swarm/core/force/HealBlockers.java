@@ -67,7 +67,7 @@ public final class HealBlockers {
         }
         for (Plan blocker : findForRunningManager(world)) {
             // An unreachable witness (by default the gateway) means that no host on this side of the network may heal.
-            if (blocker.reason() != Reason.WITNESS_SILENT) {
+            if (blocker.reason() != Reason.WITNESS_UNREACHABLE) {
                 return Optional.of(blocker.reason());
             }
         }

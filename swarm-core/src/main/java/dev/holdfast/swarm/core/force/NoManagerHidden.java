@@ -35,7 +35,7 @@ final class NoManagerHidden implements OverridableCondition {
                             || ManagerProbes.livenessOf(manager, world) != ManagerProbes.Liveness.SILENT);
             Quorum includingThisNode = possiblyAlive.withExtraMember(/* voting= */ true);
             if (!hidden.isEmpty() && includingThisNode.hasMajority()) {
-                return Optional.of(new Plan.Refuse(Reason.MANAGER_HIDDEN, Manager.displayNames(hidden)));
+                return Optional.of(new Plan.Refuse(Reason.MANAGER_MAY_BE_BLOCKED, Manager.displayNames(hidden)));
             }
         }
         return Optional.empty();

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  * that are alive. The condition holds only if {@code A + 1 < Q}.
  *
  * <p><b>Why this node counts.</b> {@code A >= Q} is the case of a faulty node beside a healthy quorum
- * ({@link Reason#QUORUM_WITHOUT_US}). With {@code A + 1 = Q} the others form a quorum together with this node,
+ * ({@link Reason#OTHERS_MAY_HAVE_QUORUM}). With {@code A + 1 = Q} the others form a quorum together with this node,
  * and Raft elects a leader by itself, normally within 40 seconds. For example, if the leader of three managers
  * is cut off, both survivors see N = 3, Q = 2, A = 1, and a force would destroy the healthy pair. The price is
  * that nothing is forced if enough managers are alive but cannot elect, for example because one has a corrupt
@@ -69,7 +69,7 @@ final class NoQuorumAlive implements ForceCondition {
             boolean quorumWithoutOwnVote =
                     otherVotes.withExtraMember(/* voting= */ false).hasMajority();
             if (quorumWithOwnVote) {
-                Reason reason = quorumWithoutOwnVote ? Reason.QUORUM_WITHOUT_US : Reason.QUORUM_STILL_POSSIBLE;
+                Reason reason = quorumWithoutOwnVote ? Reason.OTHERS_MAY_HAVE_QUORUM : Reason.QUORUM_STILL_POSSIBLE;
                 return Optional.of(new Plan.Refuse(reason, describeCounts(managers, world)));
             }
         }

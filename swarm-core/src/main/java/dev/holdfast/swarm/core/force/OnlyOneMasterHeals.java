@@ -34,7 +34,7 @@ final class OnlyOneMasterHeals implements OverridableCondition {
         for (Manager manager : world.membership().others()) {
             if (ManagerProbes.isAlive(manager, world) && !hasReportingAgent(manager, world)) {
                 return Optional.of(
-                        new Plan.Refuse(Reason.AGENT_NOT_ASKED, ManagerProbes.describeManager(manager, world)));
+                        new Plan.Refuse(Reason.AGENT_NOT_REPORTING, ManagerProbes.describeManager(manager, world)));
             }
         }
         return Optional.empty();

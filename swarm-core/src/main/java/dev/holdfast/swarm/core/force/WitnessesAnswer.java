@@ -38,10 +38,10 @@ final class WitnessesAnswer implements OverridableCondition {
     private static Optional<Reason> refusalFor(Witness.Outcome outcome) {
         return switch (outcome) {
             case ANSWERED -> Optional.empty();
-            case SILENT -> Optional.of(Reason.WITNESS_SILENT);
+            case SILENT -> Optional.of(Reason.WITNESS_UNREACHABLE);
             case ABSENT -> Optional.of(Reason.NO_WITNESS);
             case SELF -> Optional.of(Reason.WITNESS_IS_SELF);
-            case ELSEWHERE -> Optional.of(Reason.WITNESS_ELSEWHERE);
+            case ELSEWHERE -> Optional.of(Reason.WITNESS_ON_OTHER_NETWORK);
         };
     }
 }

@@ -44,7 +44,7 @@ final class WorthTheOutage implements OverridableCondition {
             return Optional.empty();
         }
         if (!hostsExpectedBack.isEmpty()) {
-            return Optional.of(new Plan.Wait(Reason.EXPECTED_BACK, String.join(", ", hostsExpectedBack), until));
+            return Optional.of(new Plan.Wait(Reason.PLANNED_OUTAGE, String.join(", ", hostsExpectedBack), until));
         }
         boolean nothingToInterrupt =
                 outage.runningServices() == 0 && outage.localContainers().equals(Optional.of(0));
@@ -52,7 +52,7 @@ final class WorthTheOutage implements OverridableCondition {
             return Optional.empty();
         }
         return Optional.of(
-                new Plan.Wait(Reason.SERVICES_RUN, outage.describe() + describeUnreachableManagers(world), until));
+                new Plan.Wait(Reason.SERVICES_STILL_RUNNING, outage.describe() + describeUnreachableManagers(world), until));
     }
 
     private static String describeUnreachableManagers(World world) {

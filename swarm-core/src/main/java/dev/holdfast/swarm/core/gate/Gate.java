@@ -200,7 +200,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     private static Optional<Plan> checkEnabled(Plan.Act proposal, HealConfig config) {
         if (Set.of(Action.LEAVE, Action.JOIN, Action.ABORT_JOIN).contains(proposal.action())
                 && config.rejoin() == HealConfig.RejoinMode.OFF) {
-            return Optional.of(new Plan.Refuse(Reason.REJOIN_OFF, proposal.explanation()));
+            return Optional.of(new Plan.Refuse(Reason.REJOIN_DISABLED, proposal.explanation()));
         }
         return Optional.empty();
     }
@@ -248,7 +248,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     private static Optional<Plan> checkRemainingVotes(Plan.Act proposal, World world) {
         List<Manager> managers = world.managers();
         // A sole manager is exempt, because it could otherwise never restart, and it elects itself afterwards.
-        boolean withdrawsOwnVote = proposal.action().risks().contains(Action.Risk.COSTS_A_VOTE) && managers.size() > 1;
+        boolean withdrawsOwnVote = proposal.action().risks().contains(Action.Risk.SUSPENDS_VOTE) && managers.size() > 1;
         Quorum remaining;
         if (proposal.action() == Action.DEMOTE) {
             remaining = Quorum.ofReachable(Manager.without(managers, proposal.subject()));
@@ -266,7 +266,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
 
     /** Returns whether the node leaves the outdated half of a split cluster, whose quorum may be sacrificed. */
     private static boolean discardsFork(Plan.Act proposal, World world) {
-        return proposal.reason() == Reason.STALE_FORK && world.config().heal().rejoin() == HealConfig.RejoinMode.FORCE;
+        return proposal.reason() == Reason.SPLIT_BRAIN_STALE && world.config().heal().rejoin() == HealConfig.RejoinMode.FORCE;
     }
 
     /**
@@ -322,7 +322,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         boolean contenderHasPriority = SwarmNode.ID_ORDER.compare(contender.nodeId(), world.nodeId()) < 0;
         Timestamp until = contenderHasPriority ? world.now().plus(FINAL_CHECK_MAX_AGE) : world.now();
 
-        return new Plan.Wait(Reason.OTHER_HOST_ACTS, contender.agent(), until);
+        return new Plan.Wait(Reason.OTHER_HOST_ACTING, contender.agent(), until);
     }
 
     /** Returns the peers that might act on this cluster. A stopped node has no id and may belong to any cluster. */

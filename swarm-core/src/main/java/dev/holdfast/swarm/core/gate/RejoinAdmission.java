@@ -28,7 +28,7 @@ public sealed interface RejoinAdmission {
      */
     record Granted(boolean asManager, List<Endpoint> managers) implements RejoinAdmission {}
 
-    /** The host may not join. With {@link Reason#CHANGE_UNDER_WAY}, it should retry shortly. */
+    /** The host may not join. With {@link Reason#CHANGE_IN_PROGRESS}, it should retry shortly. */
     record Refused(Reason reason, Optional<String> detail) implements RejoinAdmission {
         public Refused(Reason reason, String detail) {
             this(reason, Optional.of(detail));
@@ -50,7 +50,7 @@ public sealed interface RejoinAdmission {
             return new Refused(Reason.NO_LEADER, Optional.empty());
         }
         if (!Readmission.mayRejoin(world, nodeId)) {
-            return new Refused(Reason.NOT_READMITTED, "that node has not dropped out");
+            return new Refused(Reason.REJOIN_REJECTED, "that node has not dropped out");
         }
         // Rejoining stops the node's tasks and changes its id. That must not separate a service from its data, or
         // break a placement constraint.
@@ -77,8 +77,8 @@ public sealed interface RejoinAdmission {
     private static Refused refusalFor(Plan prerequisite) {
         return switch (prerequisite) {
             case Plan.Refuse refusal -> new Refused(refusal.reason(), refusal.detail());
-            case Plan.Act preparation -> new Refused(Reason.CHANGE_UNDER_WAY, preparation.explanation());
-            default -> new Refused(Reason.CHANGE_UNDER_WAY, prerequisite.detail());
+            case Plan.Act preparation -> new Refused(Reason.CHANGE_IN_PROGRESS, preparation.explanation());
+            default -> new Refused(Reason.CHANGE_IN_PROGRESS, prerequisite.detail());
         };
     }
 
@@ -89,7 +89,7 @@ public sealed interface RejoinAdmission {
         boolean leavingRaft =
                 Readmission.nodeStatus(world, nodeId).kind() == PeerReply.NodeStatus.Kind.MANAGER_NOT_IN_RAFT;
         if (leavingRaft || demotionPlan instanceof Plan.Act || demotionPlan instanceof Plan.Wait) {
-            return new Refused(Reason.CHANGE_UNDER_WAY, "the former entry leaves raft first");
+            return new Refused(Reason.CHANGE_IN_PROGRESS, "the former entry leaves raft first");
         }
         String quorum = Quorum.ofReachable(world.managers()).describe();
         return new Refused(Reason.WOULD_LOSE_QUORUM, quorum + "; docker node demote " + nodeId + " first");

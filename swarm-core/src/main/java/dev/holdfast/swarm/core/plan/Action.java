@@ -48,7 +48,7 @@ public enum Action implements LabelledEnum {
             new Limit(30, Duration.ofSeconds(2)),
             Step.CONTINUES,
             Risk.STOPS_TASKS,
-            Risk.COSTS_A_VOTE),
+            Risk.SUSPENDS_VOTE),
     /** Reactivates a node that Holdfast drained or paused, once the node's old tasks have stopped. */
     ACTIVATE(Operation.Activate.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
     /**
@@ -90,7 +90,7 @@ public enum Action implements LabelledEnum {
 
     // This node.
     /** Makes a manager that has dropped out of the cluster leave the Swarm, so that it can rejoin. */
-    LEAVE(Operation.Leave.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.STOPS_TASKS, Risk.COSTS_A_VOTE),
+    LEAVE(Operation.Leave.class, Scope.CLUSTER, Limit.perHour(3), Step.BEGINS, Risk.STOPS_TASKS, Risk.SUSPENDS_VOTE),
     /** Joins the Swarm again after leaving it. */
     JOIN(Operation.Join.class, Scope.DOCKER, Limit.perHour(12), Step.CONTINUES),
     /** Aborts an attempt to join the Swarm that is stuck. */
@@ -140,7 +140,7 @@ public enum Action implements LabelledEnum {
         /** The action creates new tasks for a service, which Swarm may place on any node. */
         STARTS_TASKS,
         /** The action temporarily takes this manager's vote out of the Raft quorum. */
-        COSTS_A_VOTE,
+        SUSPENDS_VOTE,
         /** The action changes the set of managers, and with it the size of the quorum. */
         CHANGES_MANAGERS
     }

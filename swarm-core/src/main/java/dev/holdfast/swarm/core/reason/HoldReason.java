@@ -10,7 +10,7 @@ public enum HoldReason implements LabelledEnum {
     /** Swarm has marked the node {@code Down}, or may be about to. */
     NODE_MAY_BE_DOWN(Reason.NODE_MAY_BE_DOWN),
     /** A task that Swarm has replaced, or is about to replace, may still be running on the node. */
-    OLD_TASKS_RUN(Reason.OLD_TASKS_RUN),
+    OLD_TASKS_RUNNING(Reason.OLD_TASKS_RUNNING),
     /** The node's agent needs to restart Docker, because the node is cut off from the overlay networks. */
     RESTART_NEEDED(Reason.RESTART_NEEDED);
 

@@ -13,7 +13,7 @@ public interface LabelledEnum {
     /** Implemented by {@link Enum#name()}. */
     String name();
 
-    /** Returns the name in lower case with dashes, for example {@code witness-silent}. */
+    /** Returns the name in lower case with dashes, for example {@code witness-unreachable}. */
     default String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

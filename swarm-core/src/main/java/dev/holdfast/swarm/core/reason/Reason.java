@@ -20,7 +20,7 @@ public enum Reason implements LabelledEnum {
     GRACE("it may still end by itself"),
     INTERNAL_ERROR("this is a bug in Holdfast; please report it"),
     LIMIT_REACHED("this was done too often within an hour; check this host"),
-    OTHER_HOST_ACTS("another host acts on the swarm; only one does at a time"),
+    OTHER_HOST_ACTING("another host acts on the swarm; only one does at a time"),
     AGENT_INCOMPATIBLE("the reports of another manager's agent can't be read; give all hosts the same version"),
     UNKNOWN("a reason that only a newer version of Holdfast knows"),
     /** An operator ran {@code holdfast heal now}. The gate skips its policy, rate limit and turn checks. */
@@ -43,14 +43,14 @@ public enum Reason implements LabelledEnum {
     MANAGER_RECENTLY_LOST(
             "another manager answered and is silent now; it may be joining a cluster that was healed elsewhere"),
     BETTER_CANDIDATE("another agent has the newer state and should heal"),
-    OTHER_HOST_HEALS("this MASTER can't heal, so it has asked another host"),
+    RECOVERY_DELEGATED("this MASTER can't heal, so it has asked another host"),
     /** An unreachable manager seems to have newer Raft state, which a force on this host would discard. */
     NEWER_STATE_UNREACHABLE(
             "the swarm went on without this host; waiting for the manager with the newer copy to return"),
     /** The services keep running without a leader, so a force can wait. */
-    SERVICES_RUN("a force would interrupt services and bring none back; waiting for the other managers"),
+    SERVICES_STILL_RUNNING("a force would interrupt services and bring none back; waiting for the other managers"),
     /** A manager's outage is planned: a shutdown, a handover of its address, or a restart of Docker. */
-    EXPECTED_BACK("a manager left on purpose and is expected back"),
+    PLANNED_OUTAGE("a manager left on purpose and is expected back"),
     BACKOFF("the last try did not help; pausing"),
     COOLDOWN("too many forces in a row; pausing, check the swarm"),
     QUORUM_LOST("the Swarm has lost its quorum, and can't elect a leader"),
@@ -92,21 +92,21 @@ public enum Reason implements LabelledEnum {
     PEER_SEES_LEADER("another agent sees a leader"),
     OTHER_MASTER("another MASTER has no leader either and takes precedence; only one may heal"),
     /** A manager is running, but no report arrives from its agent, so the two agents cannot coordinate. */
-    AGENT_NOT_ASKED("another manager answers and its agent does not report on it, so it may be healing too"),
+    AGENT_NOT_REPORTING("another manager answers and its agent does not report on it, so it may be healing too"),
     MANAGERS_UNKNOWN("no other manager is known, so the quorum is unknown"),
     /** A known manager has no known address, or has not been probed yet. */
     MANAGER_NOT_PROBED("not every known manager could be asked"),
     /** The network seems to block the probes of some managers, and with those there could be a quorum. */
-    MANAGER_HIDDEN(
+    MANAGER_MAY_BE_BLOCKED(
             "a firewall or a route may be hiding managers that have a leader: their host answers, another MASTER is heard but does not answer, or ip route get shows another interface than the Swarm's"),
     /** The other managers probably have a leader, so the fault is on this node. */
-    QUORUM_WITHOUT_US("enough other managers accept connections to be a quorum without this node"),
+    OTHERS_MAY_HAVE_QUORUM("enough other managers accept connections to be a quorum without this node"),
     QUORUM_STILL_POSSIBLE("enough managers answer to elect a leader without force"),
     /** No witness is configured, and there is no default gateway. */
     NO_WITNESS("there is no witness to ask"),
     WITNESS_IS_SELF("a witness is this host itself"),
-    WITNESS_ELSEWHERE("a witness is not on the network of the swarm, so it proves nothing about it"),
-    WITNESS_SILENT("a witness does not answer; this host may be cut off"),
+    WITNESS_ON_OTHER_NETWORK("a witness is not on the network of the swarm, so it proves nothing about it"),
+    WITNESS_UNREACHABLE("a witness does not answer; this host may be cut off"),
     /** The address is neither configured nor known to the Swarm, or is not an IP address. */
     ADVERTISE_ADDRESS_UNKNOWN("no address is known to advertise"),
     ADVERTISE_ADDRESS_IS_VIP("the advertise address is a virtual address, which moves"),
@@ -129,10 +129,10 @@ public enum Reason implements LabelledEnum {
     // Recovery of services and networks after a force.
 
     RECOVERING("after a force, Docker must restart before its networks work again"),
-    OVERLAY_SPLIT("a node is cut off from the overlay networks, until its Docker restarts"),
+    OVERLAY_PARTITIONED("a node is cut off from the overlay networks, until its Docker restarts"),
     STOPPED_BY_FORCE("healing stopped a service, and its restart policy does not start it again"),
-    NAME_LOST("since a restart of Docker, the name of a service leads to none of its tasks"),
-    TASK_STRANDED("Swarm has left a task pending, although its node is back"),
+    SERVICE_DNS_LOST("since a restart of Docker, the name of a service leads to none of its tasks"),
+    TASK_STUCK_PENDING("Swarm has left a task pending, although its node is back"),
     TASKS_REQUEUED("the constraint that made Swarm place a pending task is no longer needed"),
     /** A standalone container is restored to the state that it had before Docker restarted. */
     CHANGED_BY_RESTART("the restart of Docker has stopped or started a container"),
@@ -152,7 +152,7 @@ public enum Reason implements LabelledEnum {
     REMOVED_BY_OPERATOR("somebody demoted this node or took it out of the swarm on purpose"),
     /** Docker does not respond, or the node is still starting. */
     DOCKER_NOT_READY("Docker is not ready yet"),
-    LEADER_REACHES_IT("the leader reaches this manager, so nothing is to be repaired"),
+    REACHABLE_FROM_LEADER("the leader reaches this manager, so nothing is to be repaired"),
 
     MANAGER_NOT_IN_RAFT("the leader lists this node as a manager, but raft does not have it"),
     /** A force on another host continued from Raft state that does not contain this node. */
@@ -160,15 +160,15 @@ public enum Reason implements LabelledEnum {
     /** The node's Raft instance does not start. */
     ERROR("the node reports an error, and the leader does not reach it"),
     /** The cluster has split, and this node is in the half with the older Raft state. */
-    STALE_FORK("the cluster was forced elsewhere, and this copy of it is the older one"),
+    SPLIT_BRAIN_STALE("the cluster was forced elsewhere, and this copy of it is the older one"),
     /** Both halves of a split cluster have forced. This half rejoins the other if no object would be lost. */
-    SECOND_FORK("two hosts have healed in turn, and this copy yields to the other one if they do not differ"),
+    SPLIT_BRAIN_BOTH_FORCED("two hosts have healed in turn, and this copy yields to the other one if they do not differ"),
     REJOINING("the node leaves the swarm in order to join it again"),
-    CHANGE_UNDER_WAY("another change is under way"),
+    CHANGE_IN_PROGRESS("another change is under way"),
     /** The Raft membership has changed recently, so the next change waits. */
-    STABILISING("the last change must have been in effect for half a minute"),
+    STABILIZING("the last change must have been in effect for half a minute"),
     /** A host gets a new node id when it rejoins, and its former node stays in {@code docker node ls}. */
-    OLD_ENTRY("a node that rejoined left an old entry behind"),
+    STALE_NODE_ENTRY("a node that rejoined left an old entry behind"),
 
     LABELS_WOULD_BE_LOST("the old entry of a node stays, because it has labels that the new one lacks"),
     /** The node got a certificate, but did not complete the join. */
@@ -176,28 +176,28 @@ public enum Reason implements LabelledEnum {
 
     // Rejoining: why a manager that has dropped out is not repaired.
 
-    REJOIN_OFF("swarm.heal.rejoin is off"),
+    REJOIN_DISABLED("swarm.heal.rejoin is off"),
     NO_PEER_SEES_LEADER("no other agent sees a leader of this cluster"),
     NODE_ID_LOST("Docker has no node id, and no other agent sees a leader to join again"),
     /** Both halves of a split cluster have gone through the same number of forces, so neither is outdated. */
-    FORKS_OF_EQUAL_AGE("two leaders of this cluster, and neither copy is the newer one"),
+    SPLIT_BRAIN_TIED("two leaders of this cluster, and neither copy is the newer one"),
     /** This half of a split cluster is outdated, but still works with several managers. */
-    FORK_IS_A_QUORUM("this fork has several managers that agree on a leader; swarm.heal.rejoin = force discards it"),
+    SPLIT_BRAIN_HAS_QUORUM("this fork has several managers that agree on a leader; swarm.heal.rejoin = force discards it"),
     /** Leaving this half of a split cluster would lose services, secrets or other objects. */
     OBJECTS_WOULD_BE_LOST(
             "this fork holds what the other swarm lacks or has in another form; swarm.heal.rejoin = force discards it"),
     /** The objects in the two halves of a split cluster could not be compared. */
     INVENTORY_UNKNOWN("it is not known what would be lost"),
     JOIN_AWAITS_OLD_TASKS("this node has left, and joins only after its old tasks have ended"),
-    NOT_READMITTED("the other agent does not admit this node"),
+    REJOIN_REJECTED("the other agent does not admit this node"),
     /** The managers to join have certificates from another CA, so they may belong to a different Swarm. */
-    ANOTHER_SWARM(
+    CA_MISMATCH(
             "the managers to join show no certificate from the CA that this node knows; if it was rotated meanwhile, leave and join by hand"),
     JOIN_TOKEN_ROTATED("the Swarm's join token was rotated after this host saved it"),
     JOIN_TOKEN_MISSING("this host has not saved the Swarm's join token; under autolock it never does"),
     /** The agent has not yet saved the CA from a leader. */
-    AUTHORITY_UNKNOWN("the CA of this node's swarm is unknown, so the swarm can't be verified; leave and join by hand"),
-    MANAGERS_OUT_OF_REACH("no manager of the swarm to join can be reached from here"),
+    CA_UNKNOWN("the CA of this node's swarm is unknown, so the swarm can't be verified; leave and join by hand"),
+    MANAGERS_UNREACHABLE("no manager of the swarm to join can be reached from here"),
     CALL_FAILED("the call to Docker failed"),
     NO_LEADER("without a leader nothing can be changed"),
     WOULD_LOSE_QUORUM("the remaining managers would have no quorum"),
@@ -205,11 +205,11 @@ public enum Reason implements LabelledEnum {
     // Data safety. A pin is a placement constraint that keeps a service on the node with its data.
 
     /** Services need a pin. Adding it is a service update, so it replaces the spec that a rollback restores. */
-    KEEP_WITH_DATA("Swarm could start these services without their data; a pin costs their docker service rollback"),
+    PIN_NEEDED("Swarm could start these services without their data; a pin costs their docker service rollback"),
     /** Swarm has marked a node {@code Down}, or the node has missed its heartbeats or is about to. */
     NODE_MAY_BE_DOWN("Swarm has marked the node Down or may do so, and could then start new tasks beside the old ones"),
     /** A node stays paused or drained, or a step waits, until tasks have stopped. */
-    OLD_TASKS_RUN("old tasks may still be running on the node, and new ones would share their volumes"),
+    OLD_TASKS_RUNNING("old tasks may still be running on the node, and new ones would share their volumes"),
     /** A node is paused or drained so that its agent can restart Docker. */
     RESTART_NEEDED("the node is cut off from the overlay networks, and its agent needs to restart Docker"),
     CANNOT_DRAIN("a node needs to be drained, but Holdfast cannot do that safely"),

@@ -120,7 +120,7 @@ public final class HoldRule implements Rule {
             return Optional.of("an operator has paused the node, so it would start no new task");
         }
         // The gate would also stop this drain, but would not tell the operator how to end the pause.
-        if (hold.reason() == HoldReason.OLD_TASKS_RUN && !world.policy().repairsAutomatically()) {
+        if (hold.reason() == HoldReason.OLD_TASKS_RUNNING && !world.policy().repairsAutomatically()) {
             return Optional.of("the policy " + world.policy().label() + " does not allow it to stop tasks");
         }
         if (hold.reason() == HoldReason.RESTART_NEEDED

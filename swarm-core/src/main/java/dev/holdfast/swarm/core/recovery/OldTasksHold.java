@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
  */
 final class OldTasksHold {
 
-    private static final Hold PAUSE = Hold.pause(HoldReason.OLD_TASKS_RUN);
+    private static final Hold PAUSE = Hold.pause(HoldReason.OLD_TASKS_RUNNING);
 
     private OldTasksHold() {}
 
@@ -120,7 +120,7 @@ final class OldTasksHold {
         if (upToDate == null) {
             return Optional.of(PAUSE.until(NodeFacts.unchangedSince(node, world).plus(Timing.WRITER_STOP)));
         }
-        return Optional.of(Hold.drain(HoldReason.OLD_TASKS_RUN)).filter(_ -> !upToDate.containsAll(taskIds));
+        return Optional.of(Hold.drain(HoldReason.OLD_TASKS_RUNNING)).filter(_ -> !upToDate.containsAll(taskIds));
     }
 
     /** Returns the ids of the tasks that an update could have skipped because Holdfast has paused their node. */

@@ -55,7 +55,7 @@ public final class RecoverRule implements Rule {
         Timestamp stopDeadline = recovery.lastProgress().plus(Timing.TASK_STOP);
         boolean tasksAreStopping = recovery.isDrained() && (!world.containers().isEmpty() || wouldLosePorts(world));
         if (tasksAreStopping && world.now().isBefore(stopDeadline)) {
-            return new Plan.Wait(Reason.OLD_TASKS_RUN, stopDeadline);
+            return new Plan.Wait(Reason.OLD_TASKS_RUNNING, stopDeadline);
         }
         return restartDocker(world, Reason.RECOVERING, RequiredPolicy.ANY);
     }

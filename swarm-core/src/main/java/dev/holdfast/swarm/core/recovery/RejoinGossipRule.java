@@ -46,7 +46,7 @@ public final class RejoinGossipRule implements Rule {
         if (!isRestartDue(world)) {
             return Plan.nothingToDo();
         }
-        return RecoverRule.restartDocker(world, Reason.OVERLAY_SPLIT, RequiredPolicy.AT_LEAST_MANUAL);
+        return RecoverRule.restartDocker(world, Reason.OVERLAY_PARTITIONED, RequiredPolicy.AT_LEAST_MANUAL);
     }
 
     @Override
@@ -90,7 +90,7 @@ public final class RejoinGossipRule implements Rule {
         if (isDroppedManager(world) || clearingManagers(world).findAny().isPresent()) {
             return Optional.empty();
         }
-        return Optional.of(new Plan.Wait(Reason.OVERLAY_SPLIT, "until a manager has drained this node", world.now()));
+        return Optional.of(new Plan.Wait(Reason.OVERLAY_PARTITIONED, "until a manager has drained this node", world.now()));
     }
 
     private static boolean isRestartDue(World world) {

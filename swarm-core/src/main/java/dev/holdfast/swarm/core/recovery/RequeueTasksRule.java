@@ -43,7 +43,7 @@ public final class RequeueTasksRule implements Rule {
             } else if (!mayResumeUpdate && PendingTasks.isStranded(service, tasks, world)) {
                 actions.add(new Plan.Act(
                         new Operation.Requeue(service.id(), true),
-                        Reason.TASK_STRANDED,
+                        Reason.TASK_STUCK_PENDING,
                         RequiredPolicy.AT_LEAST_MANUAL,
                         service.name()));
             }

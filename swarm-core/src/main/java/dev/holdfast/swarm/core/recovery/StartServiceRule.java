@@ -59,7 +59,7 @@ public final class StartServiceRule implements Rule {
             } else if (unbound.contains(service) && !service.updating()) {
                 actions.add(new Plan.Act(
                         new Operation.StartService(service.id()),
-                        Reason.NAME_LOST,
+                        Reason.SERVICE_DNS_LOST,
                         RequiredPolicy.AT_LEAST_MANUAL,
                         service.name()));
             }
@@ -95,7 +95,7 @@ public final class StartServiceRule implements Rule {
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
-        return action.reason() == Reason.NAME_LOST ? NodeFacts.yieldToLeader(Timing.TASK_STOP, world) : Duration.ZERO;
+        return action.reason() == Reason.SERVICE_DNS_LOST ? NodeFacts.yieldToLeader(Timing.TASK_STOP, world) : Duration.ZERO;
     }
 
     /** Returns whether the task failed by itself, and might do so again because a service with data has yet to start. */

@@ -53,7 +53,7 @@ record DropoutDetector(
     record MustRejoin(Reason cause, String agent) implements Verdict {
         /** Returns whether the node has a Raft state that is older than the other one, or that has lost the tie. */
         boolean isFork() {
-            return cause == Reason.STALE_FORK || cause == Reason.SECOND_FORK;
+            return cause == Reason.SPLIT_BRAIN_STALE || cause == Reason.SPLIT_BRAIN_BOTH_FORCED;
         }
     }
 
@@ -185,7 +185,7 @@ record DropoutDetector(
     private Verdict interpretStatus(AgentReport peer, NodeStatus status) {
         boolean broken = snapshot.state() == SwarmState.BROKEN;
         return switch (status.kind()) {
-            case REACHABLE -> nothingToDo(Reason.LEADER_REACHES_IT, describeSource(peer));
+            case REACHABLE -> nothingToDo(Reason.REACHABLE_FROM_LEADER, describeSource(peer));
             // A role changes only on purpose, so a demoted node stays a worker.
             case WORKER -> nothingToDo(Reason.REMOVED_BY_OPERATOR, describeSource(peer));
             case MANAGER_NOT_IN_RAFT ->
@@ -232,9 +232,9 @@ record DropoutDetector(
         }
         // Both sides have a leader and the same epoch. Unless that epoch is 0, two hosts have forced independently.
         if (ownEpoch > 0 && losesTieBreak(peer, status)) {
-            return new MustRejoin(Reason.SECOND_FORK, peer.agent());
+            return new MustRejoin(Reason.SPLIT_BRAIN_BOTH_FORCED, peer.agent());
         }
-        return refuse(Reason.FORKS_OF_EQUAL_AGE, "the other one is that of " + peer.agent());
+        return refuse(Reason.SPLIT_BRAIN_TIED, "the other one is that of " + peer.agent());
     }
 
     /** Gives up an older fork. A working quorum of several managers is given up only with {@code rejoin = force}. */
@@ -244,9 +244,9 @@ record DropoutDetector(
         boolean isWorkingQuorum = world.hasLeader() && managers > 1;
         if (isWorkingQuorum && world.config().heal().rejoin() != HealConfig.RejoinMode.FORCE) {
             return refuse(
-                    Reason.FORK_IS_A_QUORUM, managers + " managers; a newer copy is there, " + describeSource(peer));
+                    Reason.SPLIT_BRAIN_HAS_QUORUM, managers + " managers; a newer copy is there, " + describeSource(peer));
         }
-        return new MustRejoin(Reason.STALE_FORK, peer.agent());
+        return new MustRejoin(Reason.SPLIT_BRAIN_STALE, peer.agent());
     }
 
     /**

@@ -54,8 +54,8 @@ import java.util.stream.Stream;
  * </ol>
  *
  * <p>An <em>epoch</em> counts the forces. A <em>fork</em> is a Raft state that lives on beside the result of that
- * command on another host. It has a lower epoch ({@code STALE_FORK}), or the same epoch if both hosts ran the command
- * ({@code SECOND_FORK}).
+ * command on another host. It has a lower epoch ({@code SPLIT_BRAIN_STALE}), or the same epoch if both hosts ran the command
+ * ({@code SPLIT_BRAIN_BOTH_FORCED}).
  */
 public final class RejoinRule implements Rule {
     /** Default grace period. Returning managers were measured to need up to 57 s to rejoin by themselves. */
@@ -145,7 +145,7 @@ public final class RejoinRule implements Rule {
         }
         // Without the Swarm's CA certificate, the node could not verify that it joins the same Swarm again.
         if (ownNode.cluster().flatMap(ClusterFacts::trustRoot).isEmpty()) {
-            return new Plan.Refuse(Reason.AUTHORITY_UNKNOWN);
+            return new Plan.Refuse(Reason.CA_UNKNOWN);
         }
         ApiReply<NodeSetup> reply = world.result(new Query.GetNodeSetup()).orElseThrow();
         long highestEpoch = detector.leaderReports().highestEpoch();
@@ -161,7 +161,7 @@ public final class RejoinRule implements Rule {
      * {@code rejoin = force} skips the comparison, but only for a state that is known to be the older one.
      */
     private static boolean mustCompareObjects(World world, DropoutDetector.MustRejoin dropout) {
-        return dropout.cause() == Reason.SECOND_FORK
+        return dropout.cause() == Reason.SPLIT_BRAIN_BOTH_FORCED
                 || (dropout.isFork() && world.config().heal().rejoin() != HealConfig.RejoinMode.FORCE);
     }
 
@@ -184,7 +184,7 @@ public final class RejoinRule implements Rule {
                     Reason.INVENTORY_UNKNOWN, "a copy has no leader, does not answer, or holds too much to compare"));
         }
         // An older state only has to be contained in the newer one. Two states of the same epoch must not differ.
-        boolean localIsOlder = dropout.cause() == Reason.STALE_FORK;
+        boolean localIsOlder = dropout.cause() == Reason.SPLIT_BRAIN_STALE;
         List<SwarmInventory.Item> lost =
                 localIsOlder ? localObjects.missingFrom(remoteObjects) : localObjects.differencesTo(remoteObjects);
         if (lost.isEmpty()) {
@@ -196,7 +196,7 @@ public final class RejoinRule implements Rule {
         if (localIsOlder) {
             return Optional.of(new Plan.Refuse(Reason.OBJECTS_WOULD_BE_LOST, names));
         }
-        return Optional.of(new Plan.Refuse(Reason.FORKS_OF_EQUAL_AGE, "they differ in " + names));
+        return Optional.of(new Plan.Refuse(Reason.SPLIT_BRAIN_TIED, "they differ in " + names));
     }
 
     @Override
@@ -210,7 +210,7 @@ public final class RejoinRule implements Rule {
             // If this agent has already asked for readmission, the grace period has passed once, and the demotion
             // in step 4 may be why the node is no longer in Raft.
             case MANAGER_NOT_IN_RAFT -> hasRequestedReadmission(action, world) ? Duration.ZERO : GRACE;
-            case STALE_FORK -> staleForkGrace(action, world);
+            case SPLIT_BRAIN_STALE -> staleForkGrace(action, world);
             default -> hasPermanentFault(world) ? SHORT_GRACE : GRACE;
         };
     }
@@ -318,7 +318,7 @@ public final class RejoinRule implements Rule {
         }
         String detail = Excerpt.join(", ", constrained)
                 + " is pinned to this node's id, which a rejoin changes; use a node.hostname constraint instead";
-        return Optional.of(new Plan.Refuse(Reason.NOT_READMITTED, detail));
+        return Optional.of(new Plan.Refuse(Reason.REJOIN_REJECTED, detail));
     }
 
     private static boolean requiresNodeId(SwarmService service, String nodeId) {

@@ -102,7 +102,7 @@ public final class RemoveOldNodeRule implements Rule {
         String detail = node.name() + ", " + node.id() + ", is now " + successor.id();
         return switch (node.membership()) {
             case MANAGER ->
-                waitForStableMembership(world).orElseGet(() -> planDemotion(world, node, Reason.OLD_ENTRY, detail));
+                waitForStableMembership(world).orElseGet(() -> planDemotion(world, node, Reason.STALE_NODE_ENTRY, detail));
             // The node is demoted, but Docker has yet to take it out of Raft. Until then it cannot be removed.
             case LEAVING -> Plan.nothingToDo();
             // The node is not a Raft member, whatever its role, so its removal does not affect the quorum.
@@ -126,7 +126,7 @@ public final class RemoveOldNodeRule implements Rule {
     private static Plan planRemoval(SwarmNode node, SwarmNode successor, String detail) {
         if (successor.labels().containsAll(node.labels())) {
             return new Plan.Act(
-                    new Operation.Remove(node.id()), Reason.OLD_ENTRY, RequiredPolicy.AT_LEAST_MANUAL, detail);
+                    new Operation.Remove(node.id()), Reason.STALE_NODE_ENTRY, RequiredPolicy.AT_LEAST_MANUAL, detail);
         }
         // A manual join does not copy the labels, and the old entry is their only record.
         return new Plan.Refuse(
@@ -146,7 +146,7 @@ public final class RemoveOldNodeRule implements Rule {
     private static Optional<Plan> waitForStableMembership(World world) {
         Timestamp stableAt = world.transientState().nodeTimers().membersSince().plus(SETTLE_TIME);
         if (world.transientState().nodeTimers().polledAt().isBefore(stableAt)) {
-            return Optional.of(new Plan.Wait(Reason.STABILISING, stableAt));
+            return Optional.of(new Plan.Wait(Reason.STABILIZING, stableAt));
         }
         return Optional.empty();
     }

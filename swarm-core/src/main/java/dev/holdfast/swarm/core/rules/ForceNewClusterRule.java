@@ -37,7 +37,7 @@ public record ForceNewClusterRule(List<ForceCondition> conditions) implements Ru
         }
         Optional<AgentReport> substitute = HealerSelection.findSubstitute(world);
         if (substitute.isPresent()) {
-            return HealerSelection.planFromReply(substitute.get(), Reason.OTHER_HOST_HEALS, world);
+            return HealerSelection.planFromReply(substitute.get(), Reason.RECOVERY_DELEGATED, world);
         }
         return ForceConditions.decide(conditions, world);
     }

@@ -189,12 +189,12 @@ class ForceConditionsTest {
     @ParameterizedTest
     @CsvSource({
         // index of the failing witness, outcome of its probe, expected reason
-        "0, SILENT, WITNESS_SILENT",
-        "1, SILENT, WITNESS_SILENT",
-        "2, SILENT, WITNESS_SILENT",
+        "0, SILENT, WITNESS_UNREACHABLE",
+        "1, SILENT, WITNESS_UNREACHABLE",
+        "2, SILENT, WITNESS_UNREACHABLE",
         "0, ABSENT, NO_WITNESS",
         "1, SELF, WITNESS_IS_SELF",
-        "2, ELSEWHERE, WITNESS_ELSEWHERE"
+        "2, ELSEWHERE, WITNESS_ON_OTHER_NETWORK"
     })
     void requiresEveryWitnessAndRestartsHoldAfterIsolation(int failingIndex, Witness.Outcome outcome, Reason reason) {
         Witness[] witnesses = {

@@ -40,7 +40,7 @@ class ForceDelaysTest {
     void waitsForPatienceWhileAllServicesRun(FakeCluster cluster) {
         cluster.deployOn(List.of(1), "web");
         cluster.loseHosts(2);
-        cluster.assertWaitsAfter(PATIENCE.minus(ROUND), Reason.SERVICES_RUN);
+        cluster.assertWaitsAfter(PATIENCE.minus(ROUND), Reason.SERVICES_STILL_RUNNING);
         cluster.host1.assertForcesWithin(ROUND);
     }
 
@@ -60,7 +60,7 @@ class ForceDelaysTest {
     void waitsForManagerWhoseDockerRestarts(FakeCluster cluster) {
         cluster.loseLeader();
         cluster.host2.state = DOCKER_DOWN;
-        cluster.assertWaitsAfter(DOCKER_RESTART_TIME.minusSeconds(10), Reason.EXPECTED_BACK);
+        cluster.assertWaitsAfter(DOCKER_RESTART_TIME.minusSeconds(10), Reason.PLANNED_OUTAGE);
         cluster.host1.assertForcesWithin(ofSeconds(20));
     }
 
@@ -72,7 +72,7 @@ class ForceDelaysTest {
         cluster.run(LONGER_THAN_PATIENCE);
         cluster.host2.state = DOCKER_DOWN;
         cluster.host1.setMaster(true);
-        cluster.assertWaitsAfter(ofSeconds(100), Reason.EXPECTED_BACK);
+        cluster.assertWaitsAfter(ofSeconds(100), Reason.PLANNED_OUTAGE);
     }
 
     @ClusterTest(managers = 3)
@@ -220,7 +220,7 @@ class ForceDelaysTest {
         cluster.host1.state = NO_LEADER;
         cluster.host1.witnessOutcomes.clear();
         cluster.host1.setMaster(true);
-        cluster.assertWaitsAfter(PATIENCE.minusSeconds(10), Reason.SERVICES_RUN);
+        cluster.assertWaitsAfter(PATIENCE.minusSeconds(10), Reason.SERVICES_STILL_RUNNING);
         cluster.host1.assertForcesWithin(ofSeconds(20));
     }
 }

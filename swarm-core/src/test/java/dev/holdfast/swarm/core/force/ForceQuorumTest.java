@@ -53,7 +53,7 @@ class ForceQuorumTest {
     @ClusterTest(managers = 3)
     void refusesWhileOtherManagersHaveQuorum(FakeCluster cluster) {
         cluster.loseLeader();
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.QUORUM_WITHOUT_US);
+        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.OTHERS_MAY_HAVE_QUORUM);
     }
 
     @ClusterTest(managers = 2)
@@ -130,7 +130,7 @@ class ForceQuorumTest {
         cluster.host1.probeOverrides.put(/* host number */ 2, ProbeOutcome.HIDDEN);
         cluster.runSeconds(60);
         cluster.host1.probeOverrides.clear();
-        cluster.assertRefusesAfter(HIDDEN_TTL.minus(ROUND), Reason.MANAGER_HIDDEN);
+        cluster.assertRefusesAfter(HIDDEN_TTL.minus(ROUND), Reason.MANAGER_MAY_BE_BLOCKED);
         cluster.host1.assertForcesWithin(ROUND);
     }
 
@@ -139,7 +139,7 @@ class ForceQuorumTest {
     void refusesWhileManagerIsRoutedOverNewInterface(FakeCluster cluster) {
         cluster.loseHosts(2);
         cluster.host1.routedOverVpn = true;
-        cluster.assertRefusesAfter(ofSeconds(100), Reason.MANAGER_HIDDEN);
+        cluster.assertRefusesAfter(ofSeconds(100), Reason.MANAGER_MAY_BE_BLOCKED);
 
         cluster.host1.routedOverVpn = false;
         cluster.host1.assertForcesWithin(HIDDEN_TTL);
@@ -158,7 +158,7 @@ class ForceQuorumTest {
     void refusesDuringOneWayPartition(FakeCluster cluster) {
         cluster.loseHosts(2);
         cluster.host1.oneWayRouters = List.of(FakeCluster.ip(2));
-        cluster.assertRefusesAfter(ofSeconds(100), Reason.MANAGER_HIDDEN);
+        cluster.assertRefusesAfter(ofSeconds(100), Reason.MANAGER_MAY_BE_BLOCKED);
 
         cluster.host1.oneWayRouters = List.of();
         cluster.host1.assertForcesWithin(HIDDEN_TTL);
@@ -171,7 +171,7 @@ class ForceQuorumTest {
         cluster.runSeconds(5);
         cluster.host1.oneWayRouters = List.of();
         cluster.host1.restartAgent();
-        cluster.assertRefusesAfter(PARTITION_RETENTION.minusSeconds(10), Reason.MANAGER_HIDDEN);
+        cluster.assertRefusesAfter(PARTITION_RETENTION.minusSeconds(10), Reason.MANAGER_MAY_BE_BLOCKED);
         cluster.host1.assertForcesWithin(HIDDEN_TTL.plusSeconds(15));
     }
 }

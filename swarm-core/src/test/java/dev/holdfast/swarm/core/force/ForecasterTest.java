@@ -43,7 +43,7 @@ class ForecasterTest {
     @ClusterTest(managers = 2)
     void predictsRefusalForUnreachableWitness(FakeCluster cluster) {
         cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
-        assertRefusalPredicted(cluster, Reason.WITNESS_SILENT);
+        assertRefusalPredicted(cluster, Reason.WITNESS_UNREACHABLE);
     }
 
     @ClusterTest(managers = 2)
@@ -119,7 +119,7 @@ class ForecasterTest {
                 /* witnesses= */ Set.of("gateway"),
                 /* cutOff= */ Set.of(),
                 /* masters= */ Set.of("a1"));
-        assertThat(forecastAsMaster(cluster.host1, loss).reason()).isEqualTo(Reason.WITNESS_SILENT);
+        assertThat(forecastAsMaster(cluster.host1, loss).reason()).isEqualTo(Reason.WITNESS_UNREACHABLE);
     }
 
     @ClusterTest(managers = 2)
@@ -131,7 +131,7 @@ class ForecasterTest {
                 /* witnesses= */ Set.of(),
                 /* cutOff= */ Set.of("m1", "m2"),
                 /* masters= */ Set.of("a1"));
-        assertThat(forecastAsMaster(cluster.host1, loss).reason()).isEqualTo(Reason.WITNESS_SILENT);
+        assertThat(forecastAsMaster(cluster.host1, loss).reason()).isEqualTo(Reason.WITNESS_UNREACHABLE);
     }
 
     @Test

@@ -92,7 +92,7 @@ class HealNowTest {
         cluster.assertIdleAfter(ROUND, Reason.NOT_MASTER);
         assertThat(ForceConditions.findOverriddenObjections(cluster.host1.world()))
                 .extracting(Plan::reasonLabel)
-                .containsExactly("not-master", "hold", "boot-grace", "witness-silent");
+                .containsExactly("not-master", "hold", "boot-grace", "witness-unreachable");
 
         cluster.host1.requestHealNow();
         cluster.host1.assertForcesWithin(ROUND);
@@ -136,7 +136,7 @@ class HealNowTest {
 
         // Hosts 2 and 3 can elect a leader by themselves.
         cluster.loseLeader();
-        cluster.assertRefusesAfter(ofSeconds(2), Reason.QUORUM_WITHOUT_US);
+        cluster.assertRefusesAfter(ofSeconds(2), Reason.OTHERS_MAY_HAVE_QUORUM);
 
         // Hosts 1 and 2 can elect a leader together.
         cluster.loseHosts(3);

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that exactly one host runs a force. The VRRP MASTER does so itself, or delegates the force if it is unable to
- * (OTHER_HOST_HEALS) or another survivor has a newer Raft state (BETTER_CANDIDATE). Most tests lose three of five
+ * (RECOVERY_DELEGATED) or another survivor has a newer Raft state (BETTER_CANDIDATE). Most tests lose three of five
  * managers, so that hosts 1 and 2 survive.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
@@ -74,7 +74,7 @@ class HealerSelectionTest {
     void refusesIfOtherSurvivorHasNoAgent(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
         cluster.host2.agentRunning = false;
-        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.AGENT_NOT_ASKED);
+        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.AGENT_NOT_REPORTING);
     }
 
     /** An agent at another address does not count as the agent of host 2's manager. */
@@ -82,7 +82,7 @@ class HealerSelectionTest {
     void refusesIfSurvivorsAgentReportsDifferentAddress(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
         cluster.host2.address = "10.0.0.99";
-        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.AGENT_NOT_ASKED);
+        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.AGENT_NOT_REPORTING);
     }
 
     @ClusterTest(managers = 5)
@@ -142,7 +142,7 @@ class HealerSelectionTest {
         loseQuorumWithNewerStateOnHost2(cluster);
         // Over a route that has never worked, failed probes do not prove that the managers are down.
         cluster.host1.routedOverVpn = true;
-        cluster.assertRefusesAfter(SEVERAL_HOLDS, Reason.MANAGER_HIDDEN);
+        cluster.assertRefusesAfter(SEVERAL_HOLDS, Reason.MANAGER_MAY_BE_BLOCKED);
 
         cluster.host1.routedOverVpn = false;
         cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
@@ -165,7 +165,7 @@ class HealerSelectionTest {
     void delegatesIfStateDirectoryIsReadOnly(FakeCluster cluster) {
         cluster.host1.makeStateDirReadOnly();
         cluster.loseHosts(3, 4, 5);
-        cluster.assertWaitsAfter(ofSeconds(20), Reason.OTHER_HOST_HEALS);
+        cluster.assertWaitsAfter(ofSeconds(20), Reason.RECOVERY_DELEGATED);
         cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
     }
 
@@ -203,7 +203,7 @@ class HealerSelectionTest {
     void doesNotDelegateIfMasterIsCutOff(FakeCluster cluster) {
         cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
         cluster.loseHosts(3, 4, 5);
-        cluster.assertRefusesAfter(SEVERAL_HOLDS, Reason.WITNESS_SILENT);
+        cluster.assertRefusesAfter(SEVERAL_HOLDS, Reason.WITNESS_UNREACHABLE);
     }
 
     /** A node can still come up as leader after a force that seemed to fail. */
@@ -292,7 +292,7 @@ class HealerSelectionTest {
         cluster.assertWaitsAfter(HOLD.minusSeconds(5), Reason.HOLD);
         // Because web still runs, the force waits for the longer PATIENCE (10 min).
         Duration margin = ofSeconds(100);
-        cluster.assertWaitsAfter(PATIENCE.minus(margin), Reason.SERVICES_RUN);
+        cluster.assertWaitsAfter(PATIENCE.minus(margin), Reason.SERVICES_STILL_RUNNING);
         cluster.host1.assertForcesWithin(margin);
     }
 

@@ -40,7 +40,7 @@ class NoQuorumAliveTest {
             Optional<Reason> objection =
                     quorumObjection(FakeCluster.managers(count), /* byDocker= */ List.of(), aliveMask);
             if (isMajority(alive, count)) {
-                assertThat(objection).contains(Reason.QUORUM_WITHOUT_US);
+                assertThat(objection).contains(Reason.OTHERS_MAY_HAVE_QUORUM);
             } else if (isMajority(alive + 1, count)) {
                 assertThat(objection).contains(Reason.QUORUM_STILL_POSSIBLE);
             } else {

@@ -155,7 +155,7 @@ class RaftStateIsNewestTest {
         cluster.host2.state = NO_LEADER;
         cluster.runSeconds(100);
         cluster.loseHosts(3, 4, 5);
-        cluster.assertWaitsAfter(SEVERAL_HOLDS, Reason.OTHER_HOST_HEALS);
+        cluster.assertWaitsAfter(SEVERAL_HOLDS, Reason.RECOVERY_DELEGATED);
         cluster.host2.assertPlan(Plan.Refuse.class, Reason.BETTER_CANDIDATE);
     }
 

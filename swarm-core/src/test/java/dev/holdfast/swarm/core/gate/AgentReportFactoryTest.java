@@ -24,7 +24,7 @@ class AgentReportFactoryTest {
 
     private static final Plan.Act RESTART = new Plan.Act(
             new Operation.RestartDocker(Set.of(), List.of(), Optional.empty()),
-            Reason.OVERLAY_SPLIT,
+            Reason.OVERLAY_PARTITIONED,
             RequiredPolicy.AT_LEAST_MANUAL);
 
     private final WorldBuilder builder = new WorldBuilder().withLeader(leader(1), manager(2), manager(3));

@@ -124,7 +124,7 @@ class GateTest {
 
     /** Wraps the operation in a proposal. Its reason shows up in the expected plan of the {@code POLICY} case. */
     private static Plan.Act act(Operation operation) {
-        return new Plan.Act(operation, Reason.OVERLAY_SPLIT, RequiredPolicy.AT_LEAST_MANUAL);
+        return new Plan.Act(operation, Reason.OVERLAY_PARTITIONED, RequiredPolicy.AT_LEAST_MANUAL);
     }
 
     private static WorldBuilder healthy() {
@@ -162,7 +162,7 @@ class GateTest {
                         "refuses to rejoin when rejoining is disabled",
                         Check.SWITCH,
                         proposing(act(new Operation.AbortJoin())),
-                        "refuse rejoin-off",
+                        "refuse rejoin-disabled",
                         builder -> builder.withRejoinMode(RejoinMode.OFF)),
                 new Row(
                         "counts attempts from before an agent restart",
@@ -294,27 +294,27 @@ class GateTest {
                         "waits while another manager restarts",
                         Check.TURN,
                         proposing(RESTART),
-                        "wait other-host-acts",
+                        "wait other-host-acting",
                         builder -> builder.receiveReports(report(3, SwarmState.HAS_LEADER, Action.RESTART_DOCKER))),
                 new Row(
                         "waits when the final check reveals a simultaneous restart",
                         Check.TURN,
                         proposing(RESTART),
-                        "wait other-host-acts",
+                        "wait other-host-acting",
                         builder -> atFinalCheck(
                                 builder, Optional.of(report(3, SwarmState.HAS_LEADER, Action.RESTART_DOCKER)))),
                 new Row(
                         "only reports the action under the observe policy",
                         Check.POLICY,
                         proposing(REMOVE),
-                        "would-remove overlay-split",
+                        "would-remove overlay-partitioned",
                         builder -> builder.withHealMode(HealMode.OBSERVE)),
                 new Row(
                         "refuses when a peer withholds consent",
                         Check.CONSENT,
                         proposing(REMOVE).withConsentQuery(CONSENT_QUERY),
-                        "refuse not-readmitted",
-                        builder -> builder.stub(CONSENT_QUERY, Optional.of(new Plan.Refuse(Reason.NOT_READMITTED)))));
+                        "refuse rejoin-rejected",
+                        builder -> builder.stub(CONSENT_QUERY, Optional.of(new Plan.Refuse(Reason.REJOIN_REJECTED)))));
     }
 
     @ParameterizedTest

@@ -9,7 +9,7 @@ class LabelledEnumTest {
 
     @Test
     void convertsConstantNameToKebabCase() {
-        assertThat(Reason.WITNESS_SILENT.label()).isEqualTo("witness-silent");
+        assertThat(Reason.WITNESS_UNREACHABLE.label()).isEqualTo("witness-unreachable");
         assertThat(Reason.HOLD.label()).isEqualTo("hold");
     }
 }

@@ -314,7 +314,7 @@ class NodeReturnTest {
         Timestamp deadline = comeBack().builder.world().now().plus(Duration.ofMinutes(5));
         host.runSeconds(10);
         assertThat(holdsOfHost4())
-                .containsExactly(new Hold(HoldReason.OLD_TASKS_RUN, Availability.PAUSE, Optional.of(deadline)));
+                .containsExactly(new Hold(HoldReason.OLD_TASKS_RUNNING, Availability.PAUSE, Optional.of(deadline)));
     }
 
     private List<Hold> holdsOfHost4() {

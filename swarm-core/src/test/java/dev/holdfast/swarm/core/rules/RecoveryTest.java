@@ -185,7 +185,7 @@ class RecoveryTest {
     @Test
     void pinsServiceWithLocalDataToItsHostBeforeDraining() {
         host.web = RecoveryFixture.webService().withLocalData().build();
-        assertThat(host.runSeconds(1).force().plan(Rules.HOLD)).isEqualTo("pin keep-with-data");
+        assertThat(host.runSeconds(1).force().plan(Rules.HOLD)).isEqualTo("pin pin-needed");
     }
 
     @ParameterizedTest

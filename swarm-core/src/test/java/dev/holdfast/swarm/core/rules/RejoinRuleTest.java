@@ -58,7 +58,7 @@ class RejoinRuleTest {
     /** The plans that these tests expect, each with the labels of its kind, optional target and reason. */
     enum Decision {
         STAY_HEALTHY("nothing-to-do nothing-to-repair"),
-        STAY_REACHED_BY_LEADER("nothing-to-do leader-reaches-it"),
+        STAY_REACHED_BY_LEADER("nothing-to-do reachable-from-leader"),
         STAY_WORKER("nothing-to-do never-a-manager"),
         STAY_OUT_ON_PURPOSE("nothing-to-do removed-by-operator"),
         STAY_DOCKER_NOT_READY("nothing-to-do docker-not-ready"),
@@ -68,21 +68,21 @@ class RejoinRuleTest {
         LEAVE_OUTSIDE_RAFT("leave manager-not-in-raft"),
         LEAVE_EVICTED_BY_FORCE("leave evicted"),
         LEAVE_BROKEN_NODE("leave error"),
-        LEAVE_OLDER_FORK("leave stale-fork"),
-        LEAVE_AFTER_LOST_TIE("leave second-fork"),
+        LEAVE_OLDER_FORK("leave split-brain-stale"),
+        LEAVE_AFTER_LOST_TIE("leave split-brain-both-forced"),
         LEAVE_FOR_NEW_ADDRESS("leave address-changed"),
         ONLY_REPORT_LEAVE("would-leave manager-not-in-raft"),
         REFUSE_NO_PEER_CHANNEL("refuse peer-channel-missing"),
         REFUSE_NO_AGENT_WITH_LEADER("refuse no-peer-sees-leader"),
         REFUSE_NO_NODE_ID_AND_NO_LEADER("refuse node-id-lost"),
         REFUSE_CLOCK_WRONG("refuse clock-wrong"),
-        REFUSE_EQUAL_EPOCHS("refuse forks-of-equal-age"),
-        REFUSE_FORK_HAS_QUORUM("refuse fork-is-a-quorum"),
+        REFUSE_EQUAL_EPOCHS("refuse split-brain-tied"),
+        REFUSE_FORK_HAS_QUORUM("refuse split-brain-has-quorum"),
         REFUSE_OBJECTS_WOULD_BE_LOST("refuse objects-would-be-lost"),
         REFUSE_OBJECTS_UNKNOWN("refuse inventory-unknown"),
-        REFUSE_NOT_READMITTED("refuse not-readmitted"),
+        REFUSE_NOT_READMITTED("refuse rejoin-rejected"),
         REFUSE_TOKEN_ROTATED("refuse join-token-rotated"),
-        REFUSE_REJOIN_OFF("refuse rejoin-off"),
+        REFUSE_REJOIN_OFF("refuse rejoin-disabled"),
         REFUSE_OLD_TASK_RUNS("refuse join-awaits-old-tasks"),
         STOP_OLD_TASK("stop-container c1 join-awaits-old-tasks"),
         JOIN("join rejoining"),
@@ -456,12 +456,12 @@ class RejoinRuleTest {
     @ParameterizedTest
     @EnumSource(
             names = {
-                "REJOIN_OFF",
+                "REJOIN_DISABLED",
                 "LIMIT_REACHED",
                 "STATE_NOT_SAVED",
                 "ADVERTISE_ADDRESS_UNKNOWN",
                 "LIVE_RESTORE",
-                "AUTHORITY_UNKNOWN",
+                "CA_UNKNOWN",
                 "CALL_FAILED"
             })
     void doesNotRequestReadmissionIfLeaveIsBlocked(Reason reason) {
@@ -478,7 +478,7 @@ class RejoinRuleTest {
     /** Creates the condition that the reason names. */
     private void blockLeave(Reason reason) {
         switch (reason) {
-            case REJOIN_OFF -> builder.withRejoinMode(RejoinMode.OFF);
+            case REJOIN_DISABLED -> builder.withRejoinMode(RejoinMode.OFF);
             case LIMIT_REACHED -> useUpHourlyLeaves();
             case STATE_NOT_SAVED ->
                 builder.stub(new Query.CheckStorage(), new StorageStatus(StorageStatus.State.UNUSABLE, ""));
@@ -489,7 +489,7 @@ class RejoinRuleTest {
                         new Query.PollDocker(),
                         new DockerState.PollResult(poll.snapshot(), poll.dataFolder(), /* liveRestore= */ true));
             }
-            case AUTHORITY_UNKNOWN -> {
+            case CA_UNKNOWN -> {
                 builder.withLeader(manager(1), leader(2));
                 ClusterFacts withoutCa = RuleFixtures.clusterWithoutCa();
                 builder.withDocker(SnapshotBuilder.withLeader(manager(1), leader(2))
@@ -532,7 +532,7 @@ class RejoinRuleTest {
     @Test
     void waitsForReadmissionWithoutRepeatingGracePeriod() {
         givenNode(SwarmState.BROKEN, Kind.UNREACHABLE);
-        readmissionRefusal = Optional.of(new Plan.Refuse(Reason.NOT_READMITTED));
+        readmissionRefusal = Optional.of(new Plan.Refuse(Reason.REJOIN_REJECTED));
         assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.REFUSE_NOT_READMITTED);
 
         // Agent a2 has taken m1 out of Raft, and now agrees. That changes the reason for the leave.

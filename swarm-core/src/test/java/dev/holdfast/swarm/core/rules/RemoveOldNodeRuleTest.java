@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>{@code manager(2)} is the entry m2 of host 2. An {@code unreachable} manager is down but still a Raft
  * member, and an {@code outsideRaft} node has the manager role but is not a member. Expected plans are written
- * as action, target and reason, for example {@code demote m3 old-entry}.
+ * as action, target and reason, for example {@code demote m3 stale-node-entry}.
  */
 class RemoveOldNodeRuleTest {
     /** How long the old entry must be down, and its successor ready, before the cleanup. */
@@ -54,8 +54,8 @@ class RemoveOldNodeRuleTest {
     // The replies to a request for readmission.
     private static final String JOIN_AS_MANAGER = "manager";
     private static final String JOIN_AS_WORKER = "worker";
-    private static final String RETRY_SOON = Reason.CHANGE_UNDER_WAY.label();
-    private static final String REFUSED = Reason.NOT_READMITTED.label();
+    private static final String RETRY_SOON = Reason.CHANGE_IN_PROGRESS.label();
+    private static final String REFUSED = Reason.REJOIN_REJECTED.label();
     private static final String QUORUM_AT_RISK = Reason.WOULD_LOSE_QUORUM.label();
 
     private final WorldBuilder builder = RuleFixtures.worldWithoutServices()
@@ -228,9 +228,9 @@ class RemoveOldNodeRuleTest {
     static Stream<Arguments> cleanups() {
         return Stream.of(
                 argumentSet("too early", unreachable(3), SETTLE_SECONDS - 1, NO_ACTION),
-                argumentSet("Raft member is demoted first", unreachable(3), SETTLE_SECONDS, "demote m3 old-entry"),
-                argumentSet("worker", downWorker(3), SETTLE_SECONDS, "remove m3 old-entry"),
-                argumentSet("manager outside Raft", downOutsideRaft(3), SETTLE_SECONDS, "remove m3 old-entry"),
+                argumentSet("Raft member is demoted first", unreachable(3), SETTLE_SECONDS, "demote m3 stale-node-entry"),
+                argumentSet("worker", downWorker(3), SETTLE_SECONDS, "remove m3 stale-node-entry"),
+                argumentSet("manager outside Raft", downOutsideRaft(3), SETTLE_SECONDS, "remove m3 stale-node-entry"),
                 argumentSet("old entry is still up", manager(3), TEN_MINUTES, NO_ACTION),
                 argumentSet("manager on another host", unreachable(4), TEN_MINUTES, NO_ACTION),
                 argumentSet("worker on another host", downWorker(4), TEN_MINUTES, NO_ACTION));
@@ -272,7 +272,7 @@ class RemoveOldNodeRuleTest {
         assertThat(builder.plan(Rules.OLD_ENTRIES).detail().orElseThrow()).contains("docker node rm m3");
 
         observeNodes(leader(1), old, successor("db", "ssd"));
-        assertThat(plan()).isEqualTo("remove m3 old-entry");
+        assertThat(plan()).isEqualTo("remove m3 stale-node-entry");
     }
 
     /** Starts the entry m9 of a manager that began to join, but never sent a heartbeat. */

@@ -350,6 +350,6 @@ class StartServiceRuleTest {
         Plan plan = host.builder.plan(Rules.START_SERVICE);
 
         assertThat(plan.kind()).isEqualTo(Action.PIN.label());
-        assertThat(plan.reason()).isEqualTo(Reason.KEEP_WITH_DATA);
+        assertThat(plan.reason()).isEqualTo(Reason.PIN_NEEDED);
     }
 }
