@@ -27,7 +27,8 @@ public final class ClusterSecret {
 
     /** Describes the input that {@link #parse} accepts, for error messages. */
     public static final String FORMAT_DESCRIPTION =
-            "32..1024 bytes of text, or hex: and 64..2048 hexadecimal digits (openssl rand -hex 32 makes one)";
+            "32..1024 bytes of text, or hex: followed by 64..2048 hexadecimal digits (generate one with openssl rand"
+                    + " -hex 32)";
 
     private static final String HEX_PREFIX = "hex:";
     private static final byte[] SALT = "holdfast peer channel".getBytes(StandardCharsets.UTF_8);

@@ -150,7 +150,7 @@ public final class PeerChannel implements AutoCloseable {
         return findClient(name)
                 .map(client -> client.request(request, timeout))
                 .orElseGet(() ->
-                        new ChannelResponse.Failure(PeerRefusal.UNREACHABLE, "no address of " + name + " is known"));
+                        new ChannelResponse.Failure(PeerRefusal.UNREACHABLE, "the address of " + name + " is unknown"));
     }
 
     /** Finds a client for the named peer, and prefers a connected one. */

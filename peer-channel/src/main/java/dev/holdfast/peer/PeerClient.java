@@ -52,7 +52,7 @@ final class PeerClient implements AutoCloseable {
     private static final int MAX_PENDING_REQUESTS = 32;
 
     private static final ChannelResponse CONNECTION_CLOSED =
-            new ChannelResponse.Failure(PeerRefusal.CUT_OFF, Optional.empty());
+            new ChannelResponse.Failure(PeerRefusal.CONNECTION_CLOSED, Optional.empty());
 
     private final InetSocketAddress address;
     private final TlsIdentity identity;
@@ -120,7 +120,7 @@ final class PeerClient implements AutoCloseable {
         }
 
         void close() {
-            disconnect(PeerRefusal.CUT_OFF, "closed");
+            disconnect(PeerRefusal.CONNECTION_CLOSED, "closed");
         }
     }
 
@@ -196,7 +196,7 @@ final class PeerClient implements AutoCloseable {
                 recordFailure(e);
             } catch (RuntimeException e) {
                 LOG.error("Peers: the connection to {} failed", SocketAddresses.format(address), e);
-                failure = new RefusedException(PeerRefusal.CUT_OFF, e.toString());
+                failure = new RefusedException(PeerRefusal.CONNECTION_CLOSED, e.toString());
             }
             backOff();
         }
@@ -238,7 +238,7 @@ final class PeerClient implements AutoCloseable {
                 case NAME_CONFLICT ->
                     throw new RefusedException(
                             PeerRefusal.NAME_TAKEN,
-                            "another agent that is connected is called " + peer.name() + " too");
+                            "an agent named " + peer.name() + " is already connected");
                 case ALREADY_CONNECTED -> {
                     name = peer.name();
                     failure = null;
@@ -265,8 +265,8 @@ final class PeerClient implements AutoCloseable {
         }
         onConnected.run();
         RefusedException reason = current.closeReason.join();
-        // A connection that merely ended (CUT_OFF), for example because the peer stopped, is not a refusal.
-        if (reason.refusal() != PeerRefusal.CUT_OFF) {
+        // A connection that merely ended (CONNECTION_CLOSED), for example because the peer stopped, is not a refusal.
+        if (reason.refusal() != PeerRefusal.CONNECTION_CLOSED) {
             refusalLog.record(reason.refusal(), name + " at " + SocketAddresses.format(address), reason.detail());
         }
         failure = reason;
@@ -274,7 +274,7 @@ final class PeerClient implements AutoCloseable {
         connectionsByName.release(this);
         if (!closed) {
             LOG.warn(
-                    "Peers: no longer connected to {}: {}",
+                    "Peers: disconnected from {}: {}",
                     name,
                     reason.detail().orElse(reason.refusal().text()));
             onDisconnected.accept(this);
@@ -285,7 +285,7 @@ final class PeerClient implements AutoCloseable {
         failure = e;
         backoffNanos = Math.min(backoffNanos * 2, limits.maxBackoff().toNanos());
         // An agent that is down does not count as a refusal.
-        if (!closed && e.refusal() != PeerRefusal.UNREACHABLE && e.refusal() != PeerRefusal.CUT_OFF) {
+        if (!closed && e.refusal() != PeerRefusal.UNREACHABLE && e.refusal() != PeerRefusal.CONNECTION_CLOSED) {
             refusalLog.record(e.refusal(), SocketAddresses.format(address), e.detail());
         }
     }
@@ -315,7 +315,7 @@ final class PeerClient implements AutoCloseable {
         }
         if (current.pending.size() >= MAX_PENDING_REQUESTS) {
             return new ChannelResponse.Failure(
-                    PeerRefusal.TOO_MANY, MAX_PENDING_REQUESTS + " requests wait for an answer");
+                    PeerRefusal.TOO_MANY, MAX_PENDING_REQUESTS + " requests are already pending");
         }
         int requestId = requestIds.incrementAndGet();
         CompletableFuture<ChannelResponse> response = new CompletableFuture<>();
@@ -332,14 +332,14 @@ final class PeerClient implements AutoCloseable {
                 // The host or the route is down. The kernel would need 15 minutes to notice.
                 current.close();
             }
-            return new ChannelResponse.Failure(PeerRefusal.TOO_SLOW, "no answer within " + timeout.toMillis() + " ms");
+            return new ChannelResponse.Failure(PeerRefusal.TOO_SLOW, "no response within " + timeout.toMillis() + " ms");
         } catch (RefusedException e) {
             return new ChannelResponse.Failure(e.refusal(), e.detail());
         } catch (ExecutionException e) {
             return CONNECTION_CLOSED;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return new ChannelResponse.Failure(PeerRefusal.CUT_OFF, "interrupted");
+            return new ChannelResponse.Failure(PeerRefusal.CONNECTION_CLOSED, "interrupted");
         } finally {
             current.pending.remove(requestId);
         }

@@ -135,7 +135,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
             } else if (peer.name().equals(identity.name())) {
                 recordSignOfLife(identity.self(), channel.localAddress());
                 recordSignOfLife(peer, channel.remoteAddress());
-                disconnect(PeerRefusal.NAME_TAKEN, "its name is " + peer.name() + ", as is ours");
+                disconnect(PeerRefusal.NAME_TAKEN, "both agents are named " + peer.name());
             } else {
                 remotePeer = peer;
                 onAuthenticated(peer);
@@ -178,7 +178,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
         int length = frame.readableBytes() - Integer.BYTES;
         if (length < 0
                 || !ByteBufUtil.isText(frame, frame.readerIndex() + Integer.BYTES, length, StandardCharsets.UTF_8)) {
-            disconnect(PeerRefusal.MALFORMED, "not a number and UTF-8 text");
+            disconnect(PeerRefusal.MALFORMED, "expected a request number followed by UTF-8 text");
         } else if (!disconnected) {
             expectFrame();
             recordSignOfLife(remotePeer, channel.remoteAddress());
@@ -256,7 +256,7 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     @Override
     public final void channelInactive(ChannelHandlerContext context) {
-        reportDisconnect(new RefusedException(PeerRefusal.CUT_OFF, "closed by the other side"));
+        reportDisconnect(new RefusedException(PeerRefusal.CONNECTION_CLOSED, "closed by the peer"));
     }
 
     @Override

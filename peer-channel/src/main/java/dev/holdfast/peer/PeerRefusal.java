@@ -9,31 +9,31 @@ import java.util.Optional;
  */
 public enum PeerRefusal {
     /** The first bytes are not TLS: another program, or a port scanner. */
-    NOT_TLS("it does not speak TLS"),
+    NOT_TLS("the peer does not use TLS"),
     /** The other side uses another TLS version, or its bytes were replayed or modified. */
     HANDSHAKE_FAILED("the TLS handshake failed"),
     /** One side's certificate does not prove any secret that the other side accepts. */
-    WRONG_TOKEN("it does not have the same token"),
+    WRONG_TOKEN("the peer has a different cluster token"),
     /** The other side knows the secret, but uses an invalid name. */
-    BAD_NAME("its certificate does not name an agent"),
+    BAD_NAME("the peer's certificate has no valid agent name"),
     /** The agent has connected to itself. */
-    SELF("it is this agent itself"),
+    SELF("the address belongs to this agent"),
     /** Two different agents use the same name. */
     NAME_TAKEN("another agent uses the same name"),
     /** A handshake, request or response timed out. */
-    TOO_SLOW("it did not answer"),
+    TOO_SLOW("the peer did not respond in time"),
     /** Too many connections, in total or from one address, or too many open requests. */
-    TOO_MANY("there are too many connections or requests already"),
+    TOO_MANY("too many connections or pending requests"),
     /** A frame exceeds the size limit. */
     TOO_LARGE("the message is too large"),
     /** A frame or message cannot be parsed. */
     MALFORMED("the message is malformed"),
     /** The message type is unknown, perhaps because the sender runs a newer version. */
-    UNKNOWN_REQUEST("the request is not known here"),
+    UNKNOWN_REQUEST("the request type is unknown"),
     /** No TCP connection could be established. */
-    UNREACHABLE("it can't be reached"),
+    UNREACHABLE("the peer is unreachable"),
     /** The connection ended unexpectedly. */
-    CUT_OFF("the connection ended");
+    CONNECTION_CLOSED("the connection was closed");
 
     private final String text;
 
@@ -46,7 +46,7 @@ public enum PeerRefusal {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Returns a description for users, worded to follow "refused ADDRESS: ". */
+    /** Returns a description for users, worded to follow "rejected ADDRESS: ". */
     public String text() {
         return text;
     }

@@ -92,11 +92,11 @@ final class PeerServer implements AutoCloseable {
             // The listener needs no client limit, because the PeerConnectionLimiter evicts connections.
             listener = new Listener(listenAddress, Integer.MAX_VALUE, client -> new Session(client).open());
             listenError = null;
-            LOG.info("Peers: listening at {}", SocketAddresses.format(listenAddress));
+            LOG.info("Peers: listening on {}", SocketAddresses.format(listenAddress));
         } catch (IOException e) {
-            String reason = "cannot listen at " + SocketAddresses.format(listenAddress) + ": " + e.getMessage();
+            String reason = "cannot listen on " + SocketAddresses.format(listenAddress) + ": " + e.getMessage();
             if (!reason.equals(listenError)) {
-                LOG.warn("Peers: {}; trying again", reason);
+                LOG.warn("Peers: {}; retrying", reason);
             }
             listenError = reason;
             var _ = NetworkLoop.LOOP.schedule(
@@ -267,8 +267,8 @@ final class PeerServer implements AutoCloseable {
             } catch (RefusedException e) {
                 disconnect(e);
             } catch (RuntimeException e) {
-                LOG.error("Peers: a request of {} could not be answered", peer.name(), e);
-                disconnect(PeerRefusal.CUT_OFF);
+                LOG.error("Peers: failed to handle a request from {}", peer.name(), e);
+                disconnect(PeerRefusal.CONNECTION_CLOSED);
             } finally {
                 timer.cancel(false);
             }
@@ -276,8 +276,8 @@ final class PeerServer implements AutoCloseable {
 
         @Override
         void onDisconnect(RefusedException reason) {
-            // CUT_OFF only means that the connection has ended, as it does whenever an agent stops.
-            boolean isNormalClose = authenticated && reason.refusal() == PeerRefusal.CUT_OFF;
+            // CONNECTION_CLOSED only means that the connection has ended, as it does whenever an agent stops.
+            boolean isNormalClose = authenticated && reason.refusal() == PeerRefusal.CONNECTION_CLOSED;
             if (!closed && !isNormalClose) {
                 refusalLog.record(reason.refusal(), SocketAddresses.format(remoteAddress), reason.detail());
             }

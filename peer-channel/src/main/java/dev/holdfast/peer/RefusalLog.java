@@ -38,7 +38,7 @@ public final class RefusalLog {
             }
             lastLoggedNanos.put(refusal, now);
         }
-        LOG.warn("Peers: refused {}: {} [{}]", peer, refusal.explain(detail), refusal.label());
+        LOG.warn("Peers: rejected {}: {} [{}]", peer, refusal.explain(detail), refusal.label());
     }
 
     /** Counts refusals by reason. Outlives the channel, so a reload does not reset the counts. */

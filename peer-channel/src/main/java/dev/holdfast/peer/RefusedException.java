@@ -32,7 +32,7 @@ final class RefusedException extends Exception {
      */
     static RefusedException of(Throwable failure) {
         if (failure instanceof IOException && !(failure instanceof SSLException)) {
-            return new RefusedException(PeerRefusal.CUT_OFF, NetworkLoop.rootCauseMessage(failure));
+            return new RefusedException(PeerRefusal.CONNECTION_CLOSED, NetworkLoop.rootCauseMessage(failure));
         }
         return new RefusedException(classify(failure));
     }

@@ -144,7 +144,7 @@ class HostilePeersTest {
                 assertThat(awaitClosedByServer(socket)).isTrue();
             }
         }
-        assertThat(b.refusalCount(PeerRefusal.HANDSHAKE_FAILED) + b.refusalCount(PeerRefusal.CUT_OFF))
+        assertThat(b.refusalCount(PeerRefusal.HANDSHAKE_FAILED) + b.refusalCount(PeerRefusal.CONNECTION_CLOSED))
                 .isPositive();
     }
 

@@ -222,7 +222,7 @@ class PeerChannelTest {
         assertThat(a.request("b", "x"))
                 .isInstanceOfSatisfying(
                         ChannelResponse.Failure.class,
-                        failure -> assertThat(failure.reason()).isEqualTo(PeerRefusal.CUT_OFF));
+                        failure -> assertThat(failure.reason()).isEqualTo(PeerRefusal.CONNECTION_CLOSED));
     }
 
     @Test
@@ -329,7 +329,7 @@ class PeerChannelTest {
         Agent a = fixture.startAgent("a", SECRET);
         int port = a.address().getPort();
         Agent b = fixture.startAgent("b", port, LIMITS, (from, request) -> "b", SECRET);
-        assertThat(b.channel().listenError().orElseThrow()).contains("cannot listen at 127.0.0.1:" + port);
+        assertThat(b.channel().listenError().orElseThrow()).contains("cannot listen on 127.0.0.1:" + port);
         a.channel().close();
         await("b to listen", () -> b.channel().listenError().isEmpty());
     }

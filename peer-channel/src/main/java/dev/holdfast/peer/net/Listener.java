@@ -63,7 +63,7 @@ public final class Listener implements AutoCloseable {
             @Override
             public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
                 // The usual cause is a lack of file descriptors. Netty retries after a second.
-                LOG.warn("A connection can't be accepted: {}", NetworkLoop.rootCauseMessage(cause));
+                LOG.warn("Failed to accept a connection: {}", NetworkLoop.rootCauseMessage(cause));
             }
         });
     }
