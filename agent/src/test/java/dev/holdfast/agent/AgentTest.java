@@ -116,7 +116,8 @@ class AgentTest {
                 .contains(
                         " and another host both hold 10.0.0.70 [vip-conflict]\n",
                         "    The two don't hear each other. The other has the MAC 02:00:00:00:00:07.\n",
-                        "    Seen: the clock of 10.0.0.61 is 3600 s behind this host's, or somebody replays old adverts.\n",
+                        "    Seen: the clock of 10.0.0.61 is 3600 s behind this host's, or old advertisements are"
+                                + " being replayed.\n",
                         "  adverts refused since the start, by reason: auth_data 3\n");
         assertThat(status.at("/swarm/enabled").asBoolean()).isFalse();
         assertThat(status.toString()).doesNotContain("s3cret");

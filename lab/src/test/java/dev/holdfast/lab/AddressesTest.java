@@ -73,8 +73,8 @@ class AddressesTest {
             Rival other = rival == routers.first() ? routers.second() : routers.first();
             String mac = other.host().mac();
             int said = rival == routers.first() ? firstSaid : secondSaid;
-            String advice = " is also held by " + mac
-                    + " while this host is MASTER; look for a firewall that drops IP protocol 112 \\(VRRP\\)";
+            String advice = " is also in use by " + mac
+                    + " while this host is MASTER; check for a firewall that drops IP protocol 112 \\(VRRP\\)";
             awaitLogged(rival, said, "WARN +\\(VI_4\\) vip conflict: 10\\.77\\.0\\.100" + advice);
             awaitLogged(rival, said, "WARN +\\(VI_6\\) vip conflict: fd00:77::100" + advice);
             // The agent caches its pages for up to half a second.
@@ -145,9 +145,9 @@ class AddressesTest {
             awaitLogged(
                     owner,
                     said,
-                    "\\(VI_4\\) 10\\.77\\.0\\.100/24 vanished from eth0 while MASTER, removed by ip \\(process "
+                    "\\(VI_4\\) 10\\.77\\.0\\.100/24 disappeared from eth0 while MASTER, removed by ip \\(process "
                             + remover.pid() + "\\); put back$");
-            awaitLogged(owner, said, "it keeps vanishing, put back once a second");
+            awaitLogged(owner, said, "it keeps disappearing, and is now restored once per second");
         }
         routers.assertUnmovedSince(struck, Duration.ofMillis(1_500));
         routers.awaitHolders(Set.of(owner));

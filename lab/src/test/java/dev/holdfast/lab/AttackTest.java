@@ -138,7 +138,7 @@ class AttackTest {
         Host a = lab.host("a");
         AgentProcess agent = AgentProcess.start(a, config(a, 200, List.of(a)));
         lab.awaitSoleHolder(a, Router.VIP, LIMIT);
-        assumeFalse(agent.log().contains("can't be scheduled in real time"), "needs real-time scheduling");
+        assumeFalse(agent.log().contains("Cannot enable real-time scheduling"), "needs real-time scheduling");
 
         String threads = Command.run(
                         "ps",

@@ -119,7 +119,7 @@ enum Fault {
                 awaitLogged(
                         routers.first(),
                         said,
-                        "\\(%s\\) an advertisement could not be sent on eth0: EPERM.*packet filter"
+                        "\\(%s\\) failed to send an advertisement on eth0: EPERM.*firewall"
                                 .formatted(instance));
             }
             Instant restored = Instant.now();
@@ -164,8 +164,8 @@ enum Fault {
             awaitLogged(
                     routers.first(),
                     said,
-                    "10\\.77\\.0\\.100/24 vanished from eth0 while MASTER, removed by (ip \\(process \\d+\\)|process \\d+, which has ended); put back");
-            awaitLogged(routers.first(), said, "fd00:77::100/64 vanished from eth0 while MASTER; put back");
+                    "10\\.77\\.0\\.100/24 disappeared from eth0 while MASTER, removed by (ip \\(process \\d+\\)|process \\d+, which has since exited); restored");
+            awaitLogged(routers.first(), said, "fd00:77::100/64 disappeared from eth0 while MASTER; restored");
             routers.awaitHolders(Set.of(routers.first()));
             routers.assertUnmovedSince(struck, Duration.ofMillis(250));
             return struck;
@@ -303,7 +303,7 @@ enum Fault {
             try {
                 host.restoreLink();
                 awaitLogged(
-                        routers.first(), said, "\\(VI_6\\) .*interface eth0: a raw socket cannot be opened: EMFILE");
+                        routers.first(), said, "\\(VI_6\\) .*interface eth0: cannot open a raw socket: EMFILE");
                 routers.assertHeldBy(Set.of(routers.second()), RouterPair.LIFETIME);
                 // Nothing happens to the host from now on that could make the agent look again.
             } finally {
@@ -359,7 +359,7 @@ enum Fault {
     }
 
     private static String conflictWith(Rival other) {
-        return "\\(VI_4\\) vip conflict: 10\\.77\\.0\\.100 is also held by "
+        return "\\(VI_4\\) vip conflict: 10\\.77\\.0\\.100 is also in use by "
                 + other.host().mac() + " .*protocol 112";
     }
 }

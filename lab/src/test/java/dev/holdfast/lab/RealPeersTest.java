@@ -142,7 +142,7 @@ class RealPeersTest {
 
         frr.kill();
         agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
-        agent.process().awaitLine("is also held by " + preferred.mac(), LIMIT);
+        agent.process().awaitLine("is also in use by " + preferred.mac(), LIMIT);
         assertThat(lab.holders(Router.VIP)).containsExactly(a, b);
 
         Frr.start(a, preferred);

@@ -66,7 +66,7 @@ class RoutingReaderTest {
             routes = [{ via = "10.0.0.1" }]       | routes[0] | WRONG_TYPE   | a list of routes
             routes = "default via 10.0.0.1"       | routes    | WRONG_TYPE   | a list of routes
             rules = ["from 10.0.0.70"]            | rules[0]  | OUT_OF_RANGE | needs table TABLE
-            rules = [""]                          | rules[0]  | OUT_OF_RANGE | is not understood
+            rules = [""]                          | rules[0]  | OUT_OF_RANGE | is not a supported option
             """)
     void explainsInvalidRouteOrRule(String line, String key, FaultReason reason, String explanation) {
         ConfigException error = catchThrowableOfType(ConfigException.class, () -> load(hocon(line)));

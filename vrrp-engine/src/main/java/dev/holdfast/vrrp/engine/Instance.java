@@ -419,8 +419,8 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     }
 
     private void failed(RuntimeException e) {
-        LOG.error("({}) handling an event failed", spec.name(), e);
-        trouble("an unexpected " + e);
+        LOG.error("({}) Failed to handle an event", spec.name(), e);
+        trouble("unexpected error: " + e);
     }
 
     /** Ends a turn: updates the deadlines, reports what happened and notifies the group. */
@@ -479,7 +479,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 : groupMembers().stream()
                         .filter(member -> member.faulty)
                         .map(member ->
-                                "its sync group: (" + member.spec.name() + ") " + String.join("; ", member.faults()))
+                                "sync group member (" + member.spec.name() + ") " + String.join("; ", member.faults()))
                         .toList();
     }
 
@@ -494,7 +494,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         }
         String text = String.join("; ", faults());
         if (faulty && wasFaulty && !text.equals(reportedFaults)) {
-            trouble("is in FAULT for another reason now: " + text);
+            trouble("still in FAULT, but the reason has changed: " + text);
         }
         reportedFaults = text;
     }
@@ -618,7 +618,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     @Override
     public void announceFailed(VipAddress vip, int failure) {
-        trouble("its addresses could not be announced on " + spec.deviceOf(vip) + ": " + Errno.describe(failure));
+        trouble("failed to announce the VIPs on " + spec.deviceOf(vip) + ": " + Errno.describe(failure));
     }
 
     // ---- Reporting
@@ -649,7 +649,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 router.holdsAddresses()
                         ? lastAdvert.detail(TransitionReason.HANDED_OVER, now)
                         : changed.from() == VrrpState.MASTER && handOvers.isWithoutSuccessor()
-                                ? "nobody took over"
+                                ? "no other host took over"
                                 : "";
             default -> lastAdvert.detail(changed.reason(), now);
         };

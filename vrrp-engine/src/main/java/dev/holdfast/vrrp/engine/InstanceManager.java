@@ -171,7 +171,7 @@ final class InstanceManager {
             manager.readLinksAndAddresses();
             return manager;
         } catch (SystemCallException e) {
-            throw new EngineException("VRRP can't run here: " + e.getMessage(), e);
+            throw new EngineException("cannot start VRRP: " + e.getMessage(), e);
         }
     }
 
@@ -183,7 +183,7 @@ final class InstanceManager {
         IpAddress documentation = IpAddress.parse("192.0.2.1");
         int result = netlink.removeAddress(Integer.MAX_VALUE, documentation, 32);
         if (Errno.EPERM.is(result)) {
-            throw new SystemCallException("addresses of this host cannot be changed", result);
+            throw new SystemCallException("cannot change this host's IP addresses", result);
         }
     }
 
@@ -207,7 +207,7 @@ final class InstanceManager {
         int addresses = netlink.addresses(address -> seen.add(new NetlinkMessage.NewAddress(address)));
         int failure = Math.min(links, addresses);
         if (failure < 0) {
-            throw new SystemCallException("links and addresses of this host cannot be read", failure);
+            throw new SystemCallException("cannot read this host's interfaces and IP addresses", failure);
         }
         network.clear();
         seen.forEach(network::accept);
@@ -277,7 +277,7 @@ final class InstanceManager {
                     && !isVirtual(link.name(), entry.address())) {
                 netlink.removeAddress(entry.ifindex(), entry.address(), entry.prefixLength());
                 network.accept(new NetlinkMessage.AddressGone(entry, 0));
-                LOG.warn("removed {} from {}, which an earlier run had left behind", entry, link.name());
+                LOG.warn("Removed stale address {} from {}, left over from a previous run", entry, link.name());
             }
         }
     }
@@ -304,7 +304,7 @@ final class InstanceManager {
             leftoversRemoved = true;
             int left = netlink.removeRoutesAndRules();
             if (left > 0) {
-                LOG.warn("removed {} routes and rules that an earlier run had left behind", left);
+                LOG.warn("Removed {} stale routes and rules, left over from a previous run", left);
             }
             removeLeftoverAddresses();
         }
@@ -425,7 +425,7 @@ final class InstanceManager {
         Instance instance = instances.get(name.get());
         if (instance == null) {
             throw new IllegalArgumentException(
-                    "there is no instance " + name.get() + "; there are: " + String.join(", ", instances.keySet()));
+                    "there is no instance " + name.get() + "; configured instances: " + String.join(", ", instances.keySet()));
         }
         return all(instance.groupMembers().stream().map(Instance::handOver));
     }

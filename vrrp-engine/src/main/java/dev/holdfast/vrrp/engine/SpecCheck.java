@@ -37,7 +37,7 @@ final class SpecCheck {
         }
         checkGroups(all.groups(), names, errors);
         if (all.startupDelay().isNegative()) {
-            errors.add("the start-up delay must not be negative");
+            errors.add("the startup delay must not be negative");
         }
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException(String.join("\n", errors));
@@ -59,7 +59,7 @@ final class SpecCheck {
                 if (!instances.contains(member)) {
                     errors.add(label + "there is no instance " + member);
                 } else if (!grouped.add(member)) {
-                    errors.add(label + member + " is a member twice, or of two groups");
+                    errors.add(label + member + " is listed twice, or belongs to two groups");
                 }
             }
         }
@@ -77,7 +77,7 @@ final class SpecCheck {
             errors.add(spec.name() + ": " + mac.addressText() + " is not a unicast MAC address");
         }
         if (spec.transport() instanceof Transport.Unicast && mac.transmit() == VirtualMac.Transmit.VIRTUAL) {
-            errors.add(spec.name() + ": unicast adverts can't be sent with the virtual MAC");
+            errors.add(spec.name() + ": unicast advertisements cannot be sent from the virtual MAC");
         }
     }
 
@@ -90,7 +90,7 @@ final class SpecCheck {
         }
         if (spec.vipLifetime().isNegative() || spec.vipLifetime().toNanosPart() != 0) {
             errors.add(
-                    spec.name() + ": the lifetime of its addresses must be whole seconds, not " + spec.vipLifetime());
+                    spec.name() + ": the VIP lifetime must be a whole number of seconds, not " + spec.vipLifetime());
         }
 
         boolean mixed = spec.addresses().stream().anyMatch(vip -> vip.address().family() != spec.family())
@@ -102,7 +102,7 @@ final class SpecCheck {
         if (spec.transport() instanceof Transport.Multicast multicast) {
             IpAddress group = multicast.group(spec.family());
             if (group.family() != spec.family() || !group.isMulticast()) {
-                errors.add(spec.name() + ": " + group + " is not a multicast group of the instance's family");
+                errors.add(spec.name() + ": " + group + " is not a multicast group in the instance's address family");
             }
         }
         if (spec.transport() instanceof Transport.Unicast unicast
@@ -110,8 +110,8 @@ final class SpecCheck {
             errors.add(spec.name() + ": the TTL must be 1..255, not " + unicast.hopLimit());
         }
         if (mixed) {
-            errors.add(spec.name() + ": addresses, source and peers must be of the instance's family; only excluded "
-                    + "addresses may be of the other");
+            errors.add(spec.name() + ": the VIPs, source and peers must be in the instance's address family; only"
+                    + " excluded addresses may be in the other family");
         }
     }
 }

@@ -62,7 +62,7 @@ public class VrrpEngine implements AutoCloseable {
             loop.shutdown().join();
             throw e.getCause() instanceof EngineException known
                     ? known
-                    : new EngineException("VRRP can't run here: " + e.getCause(), e);
+                    : new EngineException("cannot start VRRP: " + e.getCause(), e);
         }
     }
 
@@ -125,7 +125,7 @@ public class VrrpEngine implements AutoCloseable {
             TakeOverWarmUp.run(takeOvers);
 
         } catch (SystemCallException e) {
-            LOG.debug("no rehearsal: {}", e.getMessage());
+            LOG.debug("Skipping the warm-up: {}", e.getMessage());
         }
     }
 

@@ -109,7 +109,7 @@ class AddressOptionsTest extends TwoEngines {
         await().until(() -> has(11));
         await().untilAsserted(() ->
                 assertThat(net.on(13, "ip neigh show " + VIP + " dev eth1")).contains("lladdr 02:00:0a:4e:00:0b"));
-        assertThat(first.troubles).singleElement().asString().startsWith(VIP + "/24 vanished from eth1");
+        assertThat(first.troubles).singleElement().asString().startsWith(VIP + "/24 disappeared from eth1");
     }
 
     @Test
@@ -136,14 +136,14 @@ class AddressOptionsTest extends TwoEngines {
         awaitState(one, VrrpState.MASTER);
         net.on(11, "ip link set eth1 down");
         awaitState(one, VrrpState.FAULT);
-        assertThat(status(one).faults()).containsExactly("interface eth1 is down, which is to hold 10.78.0.100/24");
+        assertThat(status(one).faults()).containsExactly("interface eth1 is down, and is needed for 10.78.0.100/24");
         assertThat(has(11)).isFalse();
         awaitState(two, VrrpState.MASTER);
         await().until(() -> has(12));
         net.on(12, "ip link del eth1");
         awaitState(two, VrrpState.FAULT);
         assertThat(status(two).faults())
-                .containsExactly("interface eth1 does not exist, which is to hold 10.78.0.100/24");
+                .containsExactly("interface eth1 does not exist, and is needed for 10.78.0.100/24");
         net.on(11, "ip link set eth1 up");
         awaitState(one, VrrpState.MASTER);
         await().until(() -> has(11));
@@ -181,6 +181,6 @@ class AddressOptionsTest extends TwoEngines {
         awaitState(one, VrrpState.MASTER);
         net.on(13, "ip addr add " + VIP + "/24 dev eth1");
         await().untilAsserted(() -> assertThat(status(one).conflicts()).hasSize(1));
-        assertThat(first.conflicts).singleElement().asString().startsWith(VIP + " is also held by ");
+        assertThat(first.conflicts).singleElement().asString().startsWith(VIP + " is also in use by ");
     }
 }

@@ -104,7 +104,7 @@ class EngineOnHostsTest extends TwoEngines {
         assertThat(first.troubles)
                 .singleElement()
                 .asString()
-                .startsWith("10.77.0.100/24 vanished from eth0")
+                .startsWith("10.77.0.100/24 disappeared from eth0")
                 .containsPattern("removed by (ip \\(process \\d+\\)|process \\d+, which has ended)");
     }
 
@@ -121,7 +121,7 @@ class EngineOnHostsTest extends TwoEngines {
         net.on(11, "ip addr del 10.77.0.100/24 dev eth0");
         await().pollInterval(Duration.ofMillis(10)).until(() -> net.hasAddress(11, VIP));
         assertThat(System.nanoTime() - beforeTheLastAtOnce).isGreaterThan(AddressRepairLimit.PAUSE_NANOS);
-        assertThat(first.troubles).anySatisfy(trouble -> assertThat(trouble).contains("it keeps vanishing"));
+        assertThat(first.troubles).anySatisfy(trouble -> assertThat(trouble).contains("it keeps disappearing"));
     }
 
     @ParameterizedTest
@@ -157,7 +157,7 @@ class EngineOnHostsTest extends TwoEngines {
                 .join();
         assertThat(net.hasAddress(11, VIP)).isTrue();
         assertThat(net.hasAddress(11, "10.77.0.102")).isTrue();
-        assertThat(first.troubles).noneMatch(trouble -> trouble.contains("vanished") || trouble.contains("removed"));
+        assertThat(first.troubles).noneMatch(trouble -> trouble.contains("disappeared") || trouble.contains("removed"));
     }
 
     @Test
@@ -294,7 +294,7 @@ class EngineOnHostsTest extends TwoEngines {
             Engines.apply(later, List.of(owner)).join();
         }
         await().untilAsserted(() ->
-                assertThat(first.troubles).singleElement().asString().contains("vanished"));
+                assertThat(first.troubles).singleElement().asString().contains("disappeared"));
     }
 
     @Test

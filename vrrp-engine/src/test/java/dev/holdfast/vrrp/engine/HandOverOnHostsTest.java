@@ -209,7 +209,7 @@ class HandOverOnHostsTest {
         one.leave(SOON).join();
 
         assertThat(net.hasAddress(11, VIP)).isFalse();
-        assertThat(first.transitions.getLast().detail()).isEqualTo("nobody took over");
+        assertThat(first.transitions.getLast().detail()).isEqualTo("no other host took over");
     }
 
     @Test

@@ -30,8 +30,8 @@ class MissingRightsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "-net_raw, 'VRRP can''t run here: a packet socket for ARP cannot be opened: EPERM'",
-        "-net_admin, 'VRRP can''t run here: addresses of this host cannot be changed: EPERM'",
+        "-net_raw, 'cannot start VRRP: cannot open a packet socket for ARP: EPERM'",
+        "-net_admin, 'cannot start VRRP: cannot change this host''s IP addresses: EPERM'",
         "+net_raw, 'started'"
     })
     void namesMissingCapability(String boundingSet, String expected) throws Exception {

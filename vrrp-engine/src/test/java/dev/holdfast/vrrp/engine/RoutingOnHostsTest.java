@@ -80,7 +80,7 @@ class RoutingOnHostsTest extends TwoEngines {
         // The next check puts this one back, and must leave the others alone.
         net.on(11, "ip route del 10.83.0.0/16");
         await().untilAsserted(() ->
-                assertThat(first.troubles).containsExactly("blackhole 10.83.0.0/16 vanished while MASTER; put back"));
+                assertThat(first.troubles).containsExactly("blackhole 10.83.0.0/16 disappeared while MASTER; restored"));
         assertThat(routes(11).lines().map(String::strip).filter(line -> line.startsWith("nexthop")))
                 .containsExactly(
                         "nexthop via 10.77.0.1 dev eth0 weight 256", "nexthop via 10.99.0.1 dev eth0 weight 1 onlink",
@@ -154,7 +154,7 @@ class RoutingOnHostsTest extends TwoEngines {
         await().untilAsserted(() -> assertThat(String.join("\n", first.troubles))
                 .contains(
                         "default via 10.77.0.1 src 10.77.0.100 table 100",
-                        "from 10.77.0.100 table 100 priority 1000 vanished while MASTER; put back"));
+                        "from 10.77.0.100 table 100 priority 1000 disappeared while MASTER; restored"));
     }
 
     @Test

@@ -35,7 +35,7 @@ class ShortOutagesTest extends TwoEngines {
         net.cut(12, true);
         net.on(11, "ip link set eth0 up");
         await().during(Duration.ofMillis(700))
-                .until(() -> status(one).faults().contains("interface eth0 waits for its up delay"));
+                .until(() -> status(one).faults().contains("interface eth0 is waiting for its up delay"));
         net.cut(12, false);
         awaitState(one, VrrpState.BACKUP);
         assertThat(status(one).advertsSent()).isZero();

@@ -27,11 +27,11 @@ class SpecCheckTest {
                 Arguments.of(List.of(spec().v3(Duration.ofMillis(5))), "5000000"),
                 Arguments.of(List.of(spec().v3(Duration.ofSeconds(1)).pass("x")), "version 3 has no authentication"),
                 Arguments.of(List.of(spec().addresses("fd00::1")), "version 2 carries only IPv4 addresses"),
-                Arguments.of(List.of(spec().unicast("fd00::1")), "must be of the instance's family"),
-                Arguments.of(List.of(spec().group("ff02::12")), "is not a multicast group of the instance's family"),
+                Arguments.of(List.of(spec().unicast("fd00::1")), "must be in the instance's address family"),
+                Arguments.of(List.of(spec().group("ff02::12")), "is not a multicast group in the instance's address family"),
                 Arguments.of(List.of(spec().group("10.0.0.1")), "10.0.0.1 is not a multicast group"),
                 Arguments.of(List.of(spec().unicast("10.0.0.1", 0, 255, 255)), "the TTL must be 1..255, not 0"),
-                Arguments.of(List.of(spec().source("fd00::1")), "must be of the instance's family"));
+                Arguments.of(List.of(spec().source("fd00::1")), "must be in the instance's address family"));
     }
 
     @ParameterizedTest
@@ -55,10 +55,10 @@ class SpecCheckTest {
         return Stream.of(
                 Arguments.of(List.of(new GroupSpec("g", List.of())), "group g: it needs at least one member"),
                 Arguments.of(List.of(new GroupSpec("g", List.of("x"))), "group g: there is no instance x"),
-                Arguments.of(List.of(new GroupSpec("g", List.of("VI_1", "VI_1"))), "VI_1 is a member twice"),
+                Arguments.of(List.of(new GroupSpec("g", List.of("VI_1", "VI_1"))), "VI_1 is listed twice"),
                 Arguments.of(
                         List.of(new GroupSpec("g", List.of("VI_1")), new GroupSpec("h", List.of("VI_1"))),
-                        "group h: VI_1 is a member twice, or of two groups"),
+                        "group h: VI_1 is listed twice, or belongs to two groups"),
                 Arguments.of(
                         List.of(new GroupSpec("g", List.of("VI_1")), new GroupSpec("g", List.of("b"))),
                         "group g: the name is used twice"));

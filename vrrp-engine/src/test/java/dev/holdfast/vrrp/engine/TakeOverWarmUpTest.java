@@ -106,7 +106,7 @@ class TakeOverWarmUpTest {
     private static final class NoSockets implements Sockets {
         @Override
         public RawSocket raw(IpFamily family, int ifindex) {
-            throw new SystemCallException("a raw socket cannot be opened", -Errno.EMFILE.number());
+            throw new SystemCallException("cannot open a raw socket", -Errno.EMFILE.number());
         }
 
         @Override

@@ -61,7 +61,7 @@ class VipConflictTest {
         }
 
         String isHeldBy(String mac) {
-            return IpAddress.parse(vip) + " is also held by " + mac;
+            return IpAddress.parse(vip) + " is also in use by " + mac;
         }
     }
 
@@ -167,6 +167,6 @@ class VipConflictTest {
         awaitMaster(one);
         net.on(12, "ip addr add fd00:77::200/64 dev eth0 nodad");
         await().until(() -> !first.conflicts.isEmpty());
-        assertThat(first.conflicts).singleElement().asString().endsWith("200 is also held by " + SECOND_MAC);
+        assertThat(first.conflicts).singleElement().asString().endsWith("200 is also in use by " + SECOND_MAC);
     }
 }

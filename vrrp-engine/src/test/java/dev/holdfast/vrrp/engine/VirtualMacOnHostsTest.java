@@ -341,7 +341,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
         awaitState(one, VrrpState.MASTER);
         awaitState(two, VrrpState.MASTER);
         await().until(() -> !first.conflicts.isEmpty() && !second.conflicts.isEmpty());
-        assertThat(first.conflicts).containsOnly("10.77.0.100 is also held by 00:00:5e:00:01:33");
+        assertThat(first.conflicts).containsOnly("10.77.0.100 is also in use by 00:00:5e:00:01:33");
     }
 
     @Test

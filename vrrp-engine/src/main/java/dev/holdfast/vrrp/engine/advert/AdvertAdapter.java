@@ -148,7 +148,7 @@ public final class AdvertAdapter {
             String detail = switch (refused) {
                 case TTL -> from + ", TTL " + ttl;
                 case FOREIGN_ROUTER ->
-                    from + ", which names none of the addresses here; each virtual router needs an id of its own";
+                    from + ", which lists none of this instance's VIPs; give each virtual router a unique ID";
                 case HMAC_STALE -> String.valueOf(clock);
                 default -> from;
             };

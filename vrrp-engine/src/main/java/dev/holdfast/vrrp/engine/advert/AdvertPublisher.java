@@ -121,7 +121,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
     public void raiseVirtualMac() {
         int failure = link.raise();
         if (failure < 0) {
-            errors.accept("its virtual MAC could not be set up: " + Errno.describe(failure));
+            errors.accept("failed to set up the virtual MAC: " + Errno.describe(failure));
         }
     }
 
@@ -207,9 +207,9 @@ public final class AdvertPublisher implements SendBatch.Sender {
         failures++;
         // Not a missing capability: that was checked when the socket was opened.
         String cause = Errno.EPERM.is(failure)
-                ? "EPERM, a packet filter of this host (nftables, iptables) drops IP protocol 112"
+                ? "EPERM, this host's firewall (nftables or iptables) is dropping IP protocol 112"
                 : Errno.describe(failure);
-        errors.accept("an advertisement could not be sent on " + spec.interfaceName() + ": " + cause);
+        errors.accept("failed to send an advertisement on " + spec.interfaceName() + ": " + cause);
     }
 
     /** Whether the other routers must consider this MASTER down, because none of its latest adverts left this host. */

@@ -86,7 +86,7 @@ public final class LastAdvert {
             case MASTER_DOWN ->
                 received
                         ? String.format(Locale.ROOT, "%s was last heard %.2f s ago", from(), (now - atNanos) / 1e9)
-                        : "nobody was heard";
+                        : "no other host is advertising";
             default -> "";
         };
     }

@@ -58,7 +58,7 @@ public final class NetworkScan {
                         addresses.getOrDefault(link.index(), List.of()))));
             }
             if (failure < 0) {
-                throw new EngineException("the interfaces can't be listed: " + requests.describe(failure));
+                throw new EngineException("cannot list the network interfaces: " + requests.describe(failure));
             }
             return cards;
         } catch (SystemCallException e) {

@@ -185,7 +185,7 @@ public final class SendingInterface {
                 own.add(vip.address());
                 hasOwn = true;
             } else if (entries.isEmpty() && own.contains(vip.address())) {
-                gone = "this host's own address " + vip.address() + " is gone from " + spec.interfaceName();
+                gone = "this host's own address " + vip.address() + " was removed from " + spec.interfaceName();
             }
         }
         return hasOwn ? null : gone;
@@ -208,7 +208,7 @@ public final class SendingInterface {
             if (vip.options().device().isPresent() && vip.options().track()) {
                 String fault = linkFault(spec.deviceOf(vip), services.network().link(spec.deviceOf(vip)));
                 if (fault != null) {
-                    return fault + ", which is to hold " + vip;
+                    return fault + ", and is needed for " + vip;
                 }
             }
         }
@@ -218,7 +218,7 @@ public final class SendingInterface {
     private @Nullable String linkFault(String name, @Nullable Link link) {
         return switch (services.network().state(link)) {
             case UP -> null;
-            case COMING_UP -> "interface " + name + " waits for its up delay";
+            case COMING_UP -> "interface " + name + " is waiting for its up delay";
             case NO_CARRIER -> "interface " + name + " has no carrier";
             case DOWN -> "interface " + name + " is down";
             case ABSENT -> "interface " + name + " does not exist";

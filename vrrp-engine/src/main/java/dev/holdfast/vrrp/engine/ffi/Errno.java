@@ -9,12 +9,12 @@ public enum Errno {
     EIO(5, "input/output error"),
     ENXIO(6, "no such device or address"),
     EBADF(9, "bad file descriptor"),
-    EAGAIN(11, "nothing there yet"),
+    EAGAIN(11, "resource temporarily unavailable"),
     ENOMEM(12, "out of memory"),
     EACCES(13, "permission denied"),
     EFAULT(14, "bad address in memory"),
     EBUSY(16, "busy"),
-    EEXIST(17, "exists already"),
+    EEXIST(17, "already exists"),
     ENODEV(19, "no such device"),
     EINVAL(22, "invalid argument"),
     ENFILE(23, "too many open files on this host"),
@@ -28,11 +28,11 @@ public enum Errno {
     EADDRINUSE(98, "address in use"),
     EADDRNOTAVAIL(99, "address not available on this host"),
     ENETDOWN(100, "the interface is down"),
-    ENETUNREACH(101, "no route to that network"),
+    ENETUNREACH(101, "network is unreachable"),
     ENOBUFS(105, "no buffer space: messages were lost"),
     ETIMEDOUT(110, "timed out"),
     ECONNREFUSED(111, "connection refused"),
-    EHOSTUNREACH(113, "no route to that host");
+    EHOSTUNREACH(113, "no route to host");
 
     private static final int HIGHEST = 133;
     private static final Errno[] BY_NUMBER = new Errno[HIGHEST + 1];

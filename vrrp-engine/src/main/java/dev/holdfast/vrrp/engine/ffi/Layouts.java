@@ -191,12 +191,12 @@ public final class Layouts {
         byte[] path = name.getBytes(StandardCharsets.UTF_8);
         boolean isAbstract = name.startsWith("@");
         if (!isAbstract && !name.startsWith("/")) {
-            throw new IllegalArgumentException("a socket's name is an absolute path or starts with @, not " + name);
+            throw new IllegalArgumentException("a socket name must be an absolute path or start with @, not " + name);
         }
         // A path ends with a zero byte, a name in the abstract namespace starts with one.
         long length = SUN_PATH + path.length + (isAbstract ? 0 : 1);
         if (length > SOCKADDR_UN.byteSize()) {
-            throw new IllegalArgumentException("a socket's name has 107 bytes at most: " + name);
+            throw new IllegalArgumentException("a socket name must not be longer than 107 bytes: " + name);
         }
         MemorySegment address = allocator.allocate(length, SOCKADDR_UN.byteAlignment());
         address.set(JAVA_SHORT, 0, (short) Linux.AF_UNIX);

@@ -25,13 +25,13 @@ public final class UnixDatagram {
             MemorySegment address = Layouts.sockaddrUn(arena, name);
             MemorySegment data = arena.allocateFrom(JAVA_BYTE, text.getBytes(StandardCharsets.UTF_8));
             int fd = SystemCallException.check(
-                    "a Unix socket can't be opened",
+                    "cannot open a Unix socket",
                     libc.socket(Linux.AF_UNIX, Linux.SOCK_DGRAM | Linux.SOCK_CLOEXEC, 0));
             try {
                 libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_SNDTIMEO, Layouts.timeval(arena, SEND_LIMIT_MICROS));
                 long sent = libc.sendto(fd, data, data.byteSize(), 0, address);
                 if (sent < 0) {
-                    throw new SystemCallException(name + " can't be reached", sent);
+                    throw new SystemCallException("cannot send to " + name, sent);
                 }
             } finally {
                 libc.close(fd);

@@ -34,7 +34,7 @@ final class AddressRemovalCause {
                 // procfs is in memory, so this does not block.
                 return ", removed by " + Files.readString(name).strip() + " (process " + port + ")";
             } catch (IOException e) {
-                return ", removed by process " + port + ", which has ended";
+                return ", removed by process " + port + ", which has since exited";
             }
         }
         String running = SUSPECTS.entrySet().stream()
@@ -42,6 +42,6 @@ final class AddressRemovalCause {
                 .map(Map.Entry::getValue)
                 .sorted()
                 .collect(Collectors.joining(", "));
-        return running.isEmpty() ? "" : ", perhaps by what runs here: " + running;
+        return running.isEmpty() ? "" : ", possibly removed by one of these running services: " + running;
     }
 }

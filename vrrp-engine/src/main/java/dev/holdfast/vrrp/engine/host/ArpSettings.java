@@ -99,7 +99,7 @@ public final class ArpSettings {
     private void set(int ifindex, Values values) {
         int result = netlink.setIpv4(ifindex, values.settings());
         if (result < 0 && !Errno.ENODEV.is(result)) {
-            LOG.warn("interface {}: can't set {}: {}", ifindex, values, netlink.describe(result));
+            LOG.warn("Interface {}: cannot set {}: {}", ifindex, values, netlink.describe(result));
         }
     }
 }

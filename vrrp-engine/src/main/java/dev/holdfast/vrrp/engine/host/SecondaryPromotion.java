@@ -36,7 +36,7 @@ public final class SecondaryPromotion {
                 int result = set(link.index(), 1);
                 if (result < 0) {
                     return Optional.of(
-                            "promote_secondaries of " + link.name() + " could not be set: " + netlink.describe(result));
+                            "cannot set promote_secondaries on " + link.name() + ": " + netlink.describe(result));
                 }
                 changedLinks.add(link.index());
             }

@@ -127,7 +127,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
         }
         RoutingKeeper.Outcome outcome = routing.hold(spec.routing());
         if (!outcome.vanished().isEmpty()) {
-            errorLog.report(now, join(outcome.vanished()) + " vanished while MASTER; put back");
+            errorLog.report(now, join(outcome.vanished()) + " disappeared while MASTER; restored");
         }
         reportFailures(now, outcome);
         retryAtNanos = Math.min(retryAtNanos, now + RETRY_NANOS);
@@ -137,7 +137,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
     public void renew(long now) {
         renewedLate = lifetime.hasExpired(now, spec);
         if (renewedLate) {
-            errorLog.report(now, join(all) + " " + howItVanished(now, all) + "; put back");
+            errorLog.report(now, join(all) + " " + howItVanished(now, all) + "; restored");
         }
         services.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
         lifetime.renewed(now, spec);
@@ -252,7 +252,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
                 now,
                 join(added) + " " + howItVanished(now, added)
                         + (lifetime.hasExpired(now, spec) ? "" : remover.describe(port))
-                        + (repairs.isExceeded() ? "; it keeps vanishing, put back once a second" : "; put back"));
+                        + (repairs.isExceeded() ? "; it keeps disappearing, and is now restored once per second" : "; restored"));
     }
 
     private String howItVanished(long now, List<VipAddress> vanished) {
@@ -262,7 +262,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
                         "expired on %s while MASTER, because it could not be renewed for %.1f s",
                         devices(vanished),
                         lifetime.ageNanos(now) / 1e9)
-                : "vanished from " + devices(vanished) + " while MASTER";
+                : "disappeared from " + devices(vanished) + " while MASTER";
     }
 
     private List<VipAddress> vipsOf(List<HostAddress> entries) {

@@ -120,7 +120,7 @@ public final class VirtualMacLink {
         Optional<VirtualMacAlias> mark = mark(link);
         if (mark.isEmpty() || mark.get().belongsToOtherProcess()) {
             fault = "interface " + link.name() + " exists and is not the virtual MAC of this instance"
-                    + mark.map(other -> ", but that of process " + other.process() + " (" + other.instance() + ")")
+                    + mark.map(other -> "; it belongs to process " + other.process() + " (" + other.instance() + ")")
                             .orElse("; remove it (ip link del " + link.name() + ") or configure another name");
             return null;
         }
@@ -157,7 +157,7 @@ public final class VirtualMacLink {
         }
         Link made = services.network().link(virtual.interfaceName());
         if (result < 0 || made == null) {
-            fault = "the virtual MAC " + virtual.interfaceName() + " can't be created on " + base.name() + ": "
+            fault = "cannot create the virtual MAC " + virtual.interfaceName() + " on " + base.name() + ": "
                     + netlink.describe(result);
             return null;
         }
@@ -188,7 +188,7 @@ public final class VirtualMacLink {
         if (link.macvlan() != null && !link.macvlan().alias().equals(alias)) {
             int result = netlink.setAlias(link.index(), alias);
             if (result < 0) {
-                LOG.warn("{} can't be marked: {}", link.name(), netlink.describe(result));
+                LOG.warn("Cannot mark interface {} as owned by Holdfast: {}", link.name(), netlink.describe(result));
             } else {
                 services.network().accept(new NetlinkMessage.NewLink(link.withAlias(alias)));
             }
@@ -200,7 +200,7 @@ public final class VirtualMacLink {
         int result = netlink.setIpv4(ifindex, IPV4_SETTINGS);
         if (result < 0) {
             configureError =
-                    "the virtual MAC " + virtual.interfaceName() + " can't be configured: " + netlink.describe(result);
+                    "cannot configure the virtual MAC " + virtual.interfaceName() + ": " + netlink.describe(result);
         }
         ipv6 = hasFamily(spec, IpFamily.IPV6);
         if (ipv6) {
@@ -222,7 +222,7 @@ public final class VirtualMacLink {
         int result = netlink.setNoGeneratedAddress(ifindex);
         boolean enabled = writeIpv6("disable_ipv6", 0);
         if (result < 0 || !enabled) {
-            configureError = "the virtual MAC " + virtual.interfaceName() + " can't have IPv6"
+            configureError = "cannot enable IPv6 on the virtual MAC " + virtual.interfaceName()
                     + (result < 0 ? ": " + netlink.describe(result) : "");
         }
         writeIpv6("accept_ra", 0);
@@ -239,7 +239,7 @@ public final class VirtualMacLink {
             Files.writeString(file, wanted);
             return true;
         } catch (IOException e) {
-            LOG.debug("{} can't be set to {}", file, value, e);
+            LOG.debug("Cannot set {} to {}", file, value, e);
             return false;
         }
     }
@@ -270,7 +270,7 @@ public final class VirtualMacLink {
     private int setUp(boolean up) {
         int result = netlink.setUp(ifindex, up);
         if (result < 0) {
-            LOG.debug("{} can't be set {}: {}", interfaceName(), up ? "up" : "down", netlink.describe(result));
+            LOG.debug("Cannot set {} {}: {}", interfaceName(), up ? "up" : "down", netlink.describe(result));
             return result;
         }
         raised = up;
@@ -319,7 +319,7 @@ public final class VirtualMacLink {
         if (result == 0 || Errno.ENODEV.is(result)) {
             services.network().accept(new NetlinkMessage.LinkGone(link.index()));
         }
-        LOG.info("removing {}, which an earlier run had left behind", link.name());
+        LOG.info("Removing stale interface {}, left over from a previous run", link.name());
     }
 
     /** Removes macvlans of earlier runs that no instance needs. */

@@ -59,7 +59,7 @@ public final class EngineLoop implements DescriptorWatcher {
         Libc.load();
         if (!Epoll.isAvailable()) {
             throw new EngineException(
-                    "epoll is not available: Linux on x86-64 or aarch64 is needed", Epoll.unavailabilityCause());
+                    "epoll is not available; Holdfast requires Linux on x86-64 or aarch64", Epoll.unavailabilityCause());
         }
         this.loop = new SingleThreadIoEventLoop(/* parent= */ null, threads, EpollIoHandler.newFactory()) {
             // Netty's default queue spins until a producer has finished its offer. If the real-time loop has preempted
@@ -124,7 +124,7 @@ public final class EngineLoop implements DescriptorWatcher {
             if (registered.isSuccess()) {
                 watch.start((IoRegistration) registered.getNow());
             } else {
-                LOG.error("descriptor {} can't be watched", fd, registered.cause());
+                LOG.error("Cannot watch file descriptor {}", fd, registered.cause());
             }
         });
         return watch;
@@ -182,7 +182,7 @@ public final class EngineLoop implements DescriptorWatcher {
                 onReadable.run();
             } catch (RuntimeException e) {
                 // A failed turn must not end the loop. The details were reported where it failed.
-                LOG.error("an event loop task failed", e);
+                LOG.error("An event loop task failed", e);
             }
             endTurn();
         }
@@ -216,7 +216,7 @@ public final class EngineLoop implements DescriptorWatcher {
             this.libc = libc;
             this.setting = arena.allocate(Layouts.ITIMERSPEC);
             this.fd = SystemCallException.check(
-                    "a timer cannot be created",
+                    "cannot create a timer",
                     libc.timerfdCreate(BootClock.ID, Linux.TFD_NONBLOCK | Linux.TFD_CLOEXEC));
         }
 

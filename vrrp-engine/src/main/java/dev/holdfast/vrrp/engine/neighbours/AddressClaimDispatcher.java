@@ -142,7 +142,7 @@ public final class AddressClaimDispatcher {
             // Retry, but report only once.
             if (!Objects.equals(lastError, e.getMessage())) {
                 lastError = e.getMessage();
-                String message = "can't check for address conflicts: " + lastError;
+                String message = "cannot check for VIP conflicts: " + lastError;
                 instances.forEach(
                         instance -> services.listener().trouble(instance.spec().name(), message));
             }

@@ -32,10 +32,10 @@ public final class ArpListener extends AddressClaimSocket {
         // Protocol 0 until the filter is there: nothing unwanted gets in before.
         super(libc, Linux.AF_PACKET, 0, RECEIVE_BYTES);
         try {
-            SystemCallException.check("a packet socket for ARP cannot be opened", fd);
+            SystemCallException.check("cannot open a packet socket for ARP", fd);
             listenFor(List.of());
             MemorySegment address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, ifindex, ANY);
-            SystemCallException.check("the packet socket for ARP cannot be bound", libc.bind(fd, address));
+            SystemCallException.check("cannot bind the packet socket for ARP", libc.bind(fd, address));
         } catch (SystemCallException e) {
             close();
             throw e;
@@ -47,7 +47,7 @@ public final class ArpListener extends AddressClaimSocket {
         int[] senders =
                 addresses.stream().mapToInt(address -> (int) address.low()).toArray();
         SystemCallException.check(
-                "the packet socket for ARP cannot be given a filter", Bpf.attach(libc, fd, filter(senders)));
+                "cannot attach a filter to the packet socket for ARP", Bpf.attach(libc, fd, filter(senders)));
     }
 
     /**

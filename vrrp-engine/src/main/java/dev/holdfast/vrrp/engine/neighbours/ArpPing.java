@@ -106,7 +106,7 @@ public final class ArpPing {
             }
             return Optional.empty();
         } catch (IOException e) {
-            throw new UncheckedIOException("the interfaces of this host can't be listed", e);
+            throw new UncheckedIOException("cannot list the network interfaces", e);
         }
     }
 
@@ -123,7 +123,7 @@ public final class ArpPing {
         try (Arena arena = Arena.ofConfined()) {
             Libc libc = new Libc(arena);
             int fd = SystemCallException.check(
-                    "a packet socket for ARP cannot be opened",
+                    "cannot open a packet socket for ARP",
                     libc.socket(
                             Linux.AF_PACKET,
                             Linux.SOCK_RAW | Linux.SOCK_CLOEXEC,
@@ -139,7 +139,7 @@ public final class ArpPing {
     private static OptionalLong exchange(
             Libc libc, Arena arena, int fd, From from, Predicate<ArpFrame.Message> isReply, long end) {
         MemorySegment address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, from.ifindex(), BROADCAST);
-        SystemCallException.check("the packet socket for ARP cannot be bound", libc.bind(fd, address));
+        SystemCallException.check("cannot bind the packet socket for ARP", libc.bind(fd, address));
         MemorySegment request = arena.allocate(ArpFrame.LENGTH, 8).copyFrom(MemorySegment.ofBuffer(from.request()));
         MemorySegment received = arena.allocate(RECEIVE_BYTES, 8);
         for (long now = System.nanoTime(); end - now > 0; now = System.nanoTime()) {
@@ -159,7 +159,7 @@ public final class ArpPing {
             // Zero would mean to wait for ever.
             MemorySegment timeout = Layouts.timeval(arena, Math.max(1, left / 1000));
             SystemCallException.check(
-                    "a receive timeout cannot be set",
+                    "cannot set a receive timeout",
                     libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, timeout));
             long length = libc.recv(fd, received, 0);
             OptionalLong mac = length > 0 ? replyFrom(received.asSlice(0, length), isReply) : OptionalLong.empty();

@@ -43,7 +43,7 @@ public final class NeighbourAdvertListener extends AddressClaimSocket {
     public NeighbourAdvertListener(Libc libc, int ifindex) {
         super(libc, Linux.AF_INET6, Linux.IPPROTO_ICMPV6, RECEIVE_BYTES);
         try {
-            SystemCallException.check("a raw socket for neighbour advertisements cannot be opened", fd);
+            SystemCallException.check("cannot open a raw socket for neighbor advertisements", fd);
             set("limited to its ICMPv6 type", Linux.IPPROTO_ICMPV6, Linux.ICMPV6_FILTER, advertisementsOnlyFilter());
             listenFor(List.of());
             set(
@@ -69,14 +69,14 @@ public final class NeighbourAdvertListener extends AddressClaimSocket {
 
     private void set(String what, int level, int name, MemorySegment value) {
         SystemCallException.check(
-                "the raw socket for neighbour advertisements cannot be " + what,
+                "the raw socket for neighbor advertisements cannot be " + what,
                 libc.setsockopt(fd, level, name, value));
     }
 
     @Override
     public void listenFor(Collection<IpAddress> addresses) {
         SystemCallException.check(
-                "the raw socket for neighbour advertisements cannot be given a filter",
+                "cannot attach a filter to the raw socket for neighbor advertisements",
                 Bpf.attach(libc, fd, filter(List.copyOf(addresses))));
     }
 

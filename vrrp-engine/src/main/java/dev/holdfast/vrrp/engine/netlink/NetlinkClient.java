@@ -70,7 +70,7 @@ public final class NetlinkClient implements AutoCloseable {
     int port() {
         try (Arena scratch = Arena.ofConfined()) {
             MemorySegment address = Layouts.sockaddrNl(scratch, 0);
-            SystemCallException.check("a netlink socket has no port", libc.getsockname(fd, address));
+            SystemCallException.check("cannot get the port ID of a netlink socket", libc.getsockname(fd, address));
             return Layouts.netlinkPort(address);
         }
     }

@@ -50,7 +50,7 @@ public final class NetlinkEvents implements AutoCloseable {
      */
     public void ignoreRenewalsBy(NetlinkClient renewals) {
         SystemCallException.check(
-                "a filter for netlink events cannot be set", Bpf.attach(libc, fd, renewalFilter(renewals.port())));
+                "cannot attach a filter for netlink events", Bpf.attach(libc, fd, renewalFilter(renewals.port())));
     }
 
     /**
@@ -74,11 +74,11 @@ public final class NetlinkEvents implements AutoCloseable {
     static int netlinkSocket(Libc libc, MemorySegment address, int extraType) {
         int type = Linux.SOCK_RAW | Linux.SOCK_CLOEXEC | extraType;
         int fd = SystemCallException.check(
-                "a netlink socket cannot be opened", libc.socket(Linux.AF_NETLINK, type, Linux.NETLINK_ROUTE));
+                "cannot open a netlink socket", libc.socket(Linux.AF_NETLINK, type, Linux.NETLINK_ROUTE));
         int bound = libc.bind(fd, address);
         if (bound < 0) {
             libc.close(fd);
-            throw new SystemCallException("a netlink socket cannot be bound", bound);
+            throw new SystemCallException("cannot bind a netlink socket", bound);
         }
         return fd;
     }

@@ -142,7 +142,7 @@ public final class TcpConnections implements AutoCloseable {
                     id,
                     socket -> matches.set(test.test(socket)));
             if (!Errno.ENOENT.is(result)) {
-                SystemCallException.check("the kernel does not look sockets up", result);
+                SystemCallException.check("cannot look up a TCP socket", result);
             }
         }
         return matches.get();
@@ -168,7 +168,7 @@ public final class TcpConnections implements AutoCloseable {
                     found.id().array(),
                     _ -> {});
             if (!Errno.ENOENT.is(result)) {
-                SystemCallException.check("the kernel does not reset connections", result);
+                SystemCallException.check("cannot reset a TCP connection", result);
                 count++;
             }
         }
@@ -200,7 +200,7 @@ public final class TcpConnections implements AutoCloseable {
                 socket.get(4, id);
                 each.accept(new Found(family, ByteBuffer.wrap(id)), socket.order(ByteOrder.nativeOrder()));
             });
-            SystemCallException.check("the kernel does not list connections", result);
+            SystemCallException.check("cannot list the TCP connections", result);
         }
     }
 

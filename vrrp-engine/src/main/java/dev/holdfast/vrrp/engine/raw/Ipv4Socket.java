@@ -32,7 +32,7 @@ sealed class Ipv4Socket extends RawSocket permits OwnerAdvertSocket {
         set("set to disable multicast loopback", Linux.IPPROTO_IP, Linux.IP_MULTICAST_LOOP, 0);
         MemorySegment interfaceAlone = Layouts.ipMreqn(arena, 0, ifindex);
         SystemCallException.check(
-                "the raw socket cannot be given its multicast interface",
+                "cannot set the raw socket's multicast interface",
                 libc.setsockopt(fd, Linux.IPPROTO_IP, Linux.IP_MULTICAST_IF, interfaceAlone));
     }
 

@@ -32,9 +32,9 @@ final class OwnerAdvertSocket extends Ipv4Socket {
     @Override
     void configure() {
         SystemCallException.check(
-                "the packet socket for adverts cannot be given a filter", Bpf.attach(libc, fd, program(sources)));
+                "cannot attach a filter to the packet socket for advertisements", Bpf.attach(libc, fd, program(sources)));
         SystemCallException.check(
-                "the packet socket for adverts cannot be bound",
+                "cannot bind the packet socket for advertisements",
                 libc.bind(fd, Layouts.sockaddrLl(arena, Linux.ETH_P_IP, ifindex, ANY)));
     }
 

@@ -163,11 +163,11 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
     private int open(Libc libc) {
         int type = Linux.SOCK_RAW | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC;
         return SystemCallException.check(
-                "a raw socket cannot be opened", libc.socket(byFamily(Linux.AF_INET, Linux.AF_INET6), type, protocol));
+                "cannot open a raw socket", libc.socket(byFamily(Linux.AF_INET, Linux.AF_INET6), type, protocol));
     }
 
     private static void check(int result) {
-        SystemCallException.check("a raw socket cannot be set up", result);
+        SystemCallException.check("cannot configure a raw socket", result);
     }
 
     private MemorySegment address(Arena arena, IpAddress address) {

@@ -76,7 +76,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
             case IPV6 -> new Ipv6Socket(libc, ifindex);
         };
         try {
-            SystemCallException.check("a raw socket cannot be opened", socket.fd);
+            SystemCallException.check("cannot open a raw socket", socket.fd);
             socket.set("bound to the interface", Linux.SOL_SOCKET, Linux.SO_BINDTOIFINDEX, ifindex);
             socket.configure();
             // The remaining options are optional; advertisements work without them.
@@ -100,7 +100,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     public static RawSocket openForLocalSources(Libc libc, int ifindex, Collection<IpAddress> sources) {
         RawSocket socket = new OwnerAdvertSocket(libc, ifindex, sources);
         try {
-            SystemCallException.check("a packet socket for adverts cannot be opened", socket.fd);
+            SystemCallException.check("cannot open a packet socket for advertisements", socket.fd);
             socket.configure();
             return socket;
         } catch (SystemCallException e) {
@@ -118,7 +118,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
         RawSocket socket = open(libc, family, ifindex);
         socket.sendOnly = true;
         try {
-            SystemCallException.check("the raw socket cannot be given a filter", Bpf.attach(libc, socket.fd, Bpf.DROP));
+            SystemCallException.check("cannot attach a filter to the raw socket", Bpf.attach(libc, socket.fd, Bpf.DROP));
             if (family == IpFamily.IPV6) {
                 socket.set("set to allow a non-local source", Linux.IPPROTO_IPV6, Linux.IPV6_FREEBIND, 1);
             }
@@ -150,7 +150,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
         }
         for (IpAddress group : groups) {
             if (!joined.contains(group)) {
-                SystemCallException.check("the group " + group + " cannot be joined", membership(group, true));
+                SystemCallException.check("cannot join multicast group " + group, membership(group, true));
                 joined.add(group);
             }
         }

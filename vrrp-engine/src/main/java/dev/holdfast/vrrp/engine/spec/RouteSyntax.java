@@ -93,7 +93,7 @@ final class RouteSyntax {
     /** Checks that all addresses are of one family. */
     void requireFamily(IpFamily found) {
         if (family != null && family != found) {
-            throw syntaxError("its addresses must be of one family");
+            throw syntaxError("all addresses must be in the same address family");
         }
         family = found;
     }
@@ -105,7 +105,7 @@ final class RouteSyntax {
     String device(String option) {
         String name = value(option);
         if (name.length() > MAX_INTERFACE_NAME || !name.matches("[^\\p{Cc}/\"'\\\\{}]+") || name.matches("\\.\\.?")) {
-            throw syntaxError(option + ": " + name + " can't be the name of a network interface");
+            throw syntaxError(option + ": " + name + " is not a valid interface name");
         }
         return name;
     }
@@ -118,7 +118,7 @@ final class RouteSyntax {
         }
         long number = unsigned(option, word);
         if (number == 0 || number > Integer.MAX_VALUE) {
-            throw syntaxError(option + ": main, local, default or a number 1..2147483647, not " + word);
+            throw syntaxError(option + ": expected main, local, default or a number 1..2147483647, not " + word);
         }
         return (int) number;
     }
@@ -156,7 +156,7 @@ final class RouteSyntax {
     private int number(String option, String word, int min, int max) {
         long number = unsigned(option, word);
         if (number < min || number > max) {
-            throw syntaxError(option + ": a number " + min + ".." + max + ", not " + word);
+            throw syntaxError(option + ": expected a number " + min + ".." + max + ", not " + word);
         }
         return (int) number;
     }
@@ -172,7 +172,7 @@ final class RouteSyntax {
             return Long.parseLong(word.substring(2), 16);
         }
         if (!word.matches("\\d{1,10}") || Long.parseLong(word) > MAX_UNSIGNED) {
-            throw syntaxError(option + ": a number 0.." + MAX_UNSIGNED + ", not " + word);
+            throw syntaxError(option + ": expected a number 0.." + MAX_UNSIGNED + ", not " + word);
         }
         return Long.parseLong(word);
     }

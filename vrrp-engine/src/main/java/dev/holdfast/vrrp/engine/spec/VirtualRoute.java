@@ -76,14 +76,14 @@ public record VirtualRoute(
     public VirtualRoute {
         nextHops = List.copyOf(nextHops);
         if (nextHops.size() > MAX_NEXT_HOPS) {
-            throw new IllegalArgumentException("a route has at most " + MAX_NEXT_HOPS + " next hops");
+            throw new IllegalArgumentException("a route can have at most " + MAX_NEXT_HOPS + " next hops");
         }
         if (gateway.isPresent() && !nextHops.isEmpty()) {
-            throw new IllegalArgumentException("a route has either via or nexthop");
+            throw new IllegalArgumentException("a route can have either via or nexthop, but not both");
         }
         if (type != Type.UNICAST
                 && (gateway.isPresent() || device.isPresent() || source.isPresent() || onlink || !nextHops.isEmpty())) {
-            throw new IllegalArgumentException("a route of type " + type.word() + " has no via, dev, src or onlink");
+            throw new IllegalArgumentException("a route of type " + type.word() + " cannot have via, dev, src or onlink");
         }
         if (type == Type.UNICAST && gateway.isEmpty() && device.isEmpty() && nextHops.isEmpty()) {
             throw new IllegalArgumentException("the route to " + destination + " needs via ADDRESS or dev INTERFACE");
@@ -141,7 +141,7 @@ public record VirtualRoute(
             }
         }
         if (!hasDestination) {
-            throw words.syntaxError("a route begins with its destination, PREFIX or default");
+            throw words.syntaxError("a route must begin with its destination, either PREFIX or default");
         }
         return new VirtualRoute(
                 draft.type,
@@ -202,7 +202,8 @@ public record VirtualRoute(
             case "inet6" -> words.requireFamily(IpFamily.IPV6);
             default ->
                 throw words.syntaxError(option
-                        + " is not understood; [TYPE] PREFIX or default, then via, dev, src, table, metric, scope, onlink,"
+                        + " is not a supported option; expected [TYPE] PREFIX or default, then via, dev, src, table,"
+                        + " metric, scope, onlink,"
                         + " mtu, advmss, inet6, nexthop");
         }
     }

@@ -123,7 +123,7 @@ public record VirtualRule(
                 words.once("priority");
                 draft.priority = words.unsigned(option);
                 if (draft.priority == 0) {
-                    throw words.syntaxError(option + " 0 is reserved for the rule of the table local");
+                    throw words.syntaxError(option + " 0 is reserved for the rule of the local table");
                 }
             }
             case "fwmark" -> {
@@ -146,7 +146,8 @@ public record VirtualRule(
             case "inet6" -> words.requireFamily(IpFamily.IPV6);
             default ->
                 throw words.syntaxError(option
-                        + " is not understood; from, to, fwmark, iif, oif, priority, inet6, and table, blackhole,"
+                        + " is not a supported option; expected from, to, fwmark, iif, oif, priority, inet6, and"
+                        + " table, blackhole,"
                         + " unreachable or prohibit");
         }
     }

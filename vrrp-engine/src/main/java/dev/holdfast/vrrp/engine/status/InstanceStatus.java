@@ -88,7 +88,7 @@ public record InstanceStatus(
             return "the clock of " + host + " is " + Math.abs((long) secondsAhead) + " s "
                     + (secondsAhead > 0
                             ? "ahead of this host's"
-                            : "behind this host's, or somebody replays old adverts");
+                            : "behind this host's, or old advertisements are being replayed");
         }
     }
 }

@@ -69,7 +69,7 @@ public record SafeListener(EngineListener delegate) implements EngineListener {
         try {
             call.run();
         } catch (RuntimeException e) {
-            LOG.error("a listener failed", e);
+            LOG.error("An event listener failed", e);
         }
     }
 }

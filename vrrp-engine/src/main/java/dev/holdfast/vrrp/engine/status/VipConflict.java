@@ -13,11 +13,12 @@ import java.time.Instant;
  */
 public record VipConflict(IpAddress address, String mac, Instant since) {
     /** What to do about it, for log and status. */
-    public static final String ADVICE = "look for a firewall that drops IP protocol 112 (VRRP) between the two, for "
-            + "different virtual router ids or passwords, or for a host that has the address as its own";
+    public static final String ADVICE = "check for a firewall that drops IP protocol 112 (VRRP) between the two"
+            + " hosts, for different virtual router IDs or passwords, and for a device that uses the VIP as its own"
+            + " address";
 
     @Override
     public String toString() {
-        return address + " is also held by " + mac;
+        return address + " is also in use by " + mac;
     }
 }

@@ -30,7 +30,7 @@ class AddressConflictDetectorTest {
         claim(1.0, 7);
         assertThat(claim(4.1, 7)).isTrue();
         assertThat(claim(7, 7)).isFalse();
-        assertThat(watch.current()).singleElement().hasToString("10.77.0.100 is also held by mac 7");
+        assertThat(watch.current()).singleElement().hasToString("10.77.0.100 is also in use by mac 7");
         assertThat(watch.count()).isEqualTo(1);
     }
 

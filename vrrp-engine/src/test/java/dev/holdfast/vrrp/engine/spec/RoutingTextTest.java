@@ -35,31 +35,31 @@ class RoutingTextTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            ``                                          | is not understood
-            via 10.0.0.1                                | begins with its destination
+            ``                                          | is not a supported option
+            via 10.0.0.1                                | must begin with its destination
             default                                     | needs via ADDRESS or dev INTERFACE
             default via                                 | via needs a value
             default via router                          | not an IPv4 or IPv6 address
-            default via fe80::1 src 10.0.0.70           | one family
+            default via fe80::1 src 10.0.0.70           | same address family
             10.1.0.1/16 via 10.0.0.1                    | bits set after its prefix
             10.1.0.0/33 via 10.0.0.1                    | not in 0..32
             fd00::1/64 dev eth0                         | bits set after its prefix
             fd00:0:0:1::/48 dev eth0                    | bits set after its prefix
             default via 10.0.0.1 via 10.0.0.2           | via is given twice
-            default via 10.0.0.1 table blue             | table: a number
+            default via 10.0.0.1 table blue             | table: expected a number
             default via 10.0.0.1 table 0                | main, local, default
             default via 10.0.0.1 metric 4294967296      | 0..4294967295
             default via 10.0.0.1 scope 256              | 0..255
             default via 10.0.0.1 onlink                 | onlink needs
             default via 10.0.0.1 mtu 67                 | 68..65535
-            default dev abcdefghijklmnop                | network interface
-            default dev ..                              | network interface
-            blackhole default via 10.0.0.1              | has no via
+            default dev abcdefghijklmnop                | not a valid interface name
+            default dev ..                              | not a valid interface name
+            blackhole default via 10.0.0.1              | cannot have via
             default via 10.0.0.1 nexthop via 10.0.0.2   | either via or nexthop
             default nexthop weight 2                    | nexthop needs via
             default nexthop via 10.0.0.1 weight 257     | 1..256
             default nexthop via 10.0.0.1 table 7        | before the first nexthop
-            blackhole default nexthop via 10.0.0.1      | has no via
+            blackhole default nexthop via 10.0.0.1      | cannot have via
             """)
     void rejectsInvalidRouteWithReason(String text, String why) {
         assertThatIllegalArgumentException()
