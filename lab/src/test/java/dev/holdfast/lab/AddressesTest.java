@@ -146,7 +146,7 @@ class AddressesTest {
                     owner,
                     said,
                     "\\(VI_4\\) 10\\.77\\.0\\.100/24 disappeared from eth0 while MASTER, removed by ip \\(process "
-                            + remover.pid() + "\\); put back$");
+                            + remover.pid() + "\\); restored$");
             awaitLogged(owner, said, "it keeps disappearing, and is now restored once per second");
         }
         routers.assertUnmovedSince(struck, Duration.ofMillis(1_500));

@@ -105,7 +105,7 @@ class EngineOnHostsTest extends TwoEngines {
                 .singleElement()
                 .asString()
                 .startsWith("10.77.0.100/24 disappeared from eth0")
-                .containsPattern("removed by (ip \\(process \\d+\\)|process \\d+, which has ended)");
+                .containsPattern("removed by (ip \\(process \\d+\\)|process \\d+, which has since exited)");
     }
 
     @Test
