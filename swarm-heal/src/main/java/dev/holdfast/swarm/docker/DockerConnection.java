@@ -48,6 +48,10 @@ public final class DockerConnection {
     private static final Pattern PATH_WITH_ID =
             Pattern.compile("^(?<type>/\\w+)/.*?(?<verb>/(json|start|stop|wait|update|connect))?$");
 
+    /** Matches a tag, or a whole element whose content a browser would not show. */
+    private static final Pattern HTML_MARKUP =
+            Pattern.compile("(?is)<(head|style|script)\\b.*?(</\\1>|$)|<[a-z/!][^<>]*>");
+
     private final URI dockerHost;
     private final DockerRequestListener listener;
     private @Nullable DockerHttpClient transport;
@@ -185,13 +189,14 @@ public final class DockerConnection {
         }
     }
 
+    /** Returns Docker's error message, or the text of a proxy's error page on one line. The length is bounded. */
     private static String parseErrorMessage(byte[] body) {
         String text = new String(body, StandardCharsets.UTF_8).strip();
         try {
             text = Objects.requireNonNullElse(
                     DockerJson.JSON.readTree(text).path("message").textValue(), text);
         } catch (JacksonException _) {
-            // Not JSON: the body itself is the message.
+            text = HTML_MARKUP.matcher(text).replaceAll(" ").replaceAll("\\s+", " ").strip();
         }
         return DockerJson.text(text);
     }

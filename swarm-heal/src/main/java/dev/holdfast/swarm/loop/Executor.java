@@ -136,17 +136,24 @@ final class Executor {
         LOG.warn("{}", PlanLog.lineFor(act));
         List<Manager> managersBefore = world.get().managers();
         ApiReply<String> reply = tryExecute(act.operation());
+        Outcome outcome = Outcome.of(reply);
         if (act.action() == Action.FORCE) {
             try {
-                reply = verifyLeadership(reply, managersBefore);
+                outcome = verifyLeadership(reply, managersBefore);
             } catch (RuntimeException e) {
-                reply = failure(e);
+                outcome = Outcome.of(failure(e));
             }
         }
         // Docker continues a request even after the agent stops waiting for it, so an interrupt is not a failure.
         Result failureResult = isAgentStopping() ? Result.UNKNOWN : Result.FAILURE;
-        return journal.end(
-                entry, reply instanceof ApiReply.Ok<String> ? Result.SUCCESS : failureResult, reply.describe());
+        return journal.end(entry, outcome.succeeded() ? Result.SUCCESS : failureResult, outcome.message());
+    }
+
+    /** Whether an operation took effect, and the message for its journal entry. */
+    private record Outcome(boolean succeeded, String message) {
+        static Outcome of(ApiReply<String> reply) {
+            return new Outcome(reply instanceof ApiReply.Ok<String>, reply.describe());
+        }
     }
 
     /** Starts a watchdog if the action is a force that endangers data. Throws if that fails and it must not run without one. */
@@ -338,10 +345,14 @@ final class Executor {
     }
 
     /** Judges a force by whether this node becomes the leader, because a successful force can return an error. */
-    private ApiReply<String> verifyLeadership(ApiReply<String> reply, List<Manager> managersBefore) {
+    private Outcome verifyLeadership(ApiReply<String> reply, List<Manager> managersBefore) {
+        // After a 4xx status, nothing continues in the background, so there is no leader to wait for. One poll is
+        // still needed, because Docker validates the cluster's settings only after it has formed the new cluster.
+        boolean rejected = reply instanceof ApiReply.Refused<String> refused && refused.status() / 100 == 4;
+        Duration timeout = rejected ? Duration.ZERO : LEADERSHIP_TIMEOUT;
         boolean isLeader = environment
                 .clock()
-                .await(() -> queries.run(new Query.PollDocker()).snapshot().selfIsLeader(), LEADERSHIP_TIMEOUT);
+                .await(() -> queries.run(new Query.PollDocker()).snapshot().selfIsLeader(), timeout);
         SwarmSnapshot snapshot = world.get().docker().snapshot().orElseThrow();
         String text = reply.describe() + "; afterwards: " + snapshot.state() + ", " + snapshot.detail();
         // After an error, a leader may have won an ordinary election. Only a force removes members from Raft, and
@@ -350,7 +361,7 @@ final class Executor {
         boolean removedMembers =
                 members.size() == 1 || managersBefore.stream().anyMatch(old -> !members.contains(old.id()));
         boolean forced = isLeader && (reply instanceof ApiReply.Ok<String> || removedMembers);
-        return forced ? new ApiReply.Ok<>(text) : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, text);
+        return rejected && !forced ? Outcome.of(reply) : new Outcome(forced, text);
     }
 
     /**
