@@ -23,6 +23,14 @@ public interface SwarmGateway {
     @Mutating
     ApiReply<String> forceNewCluster(ForceRequest request);
 
+    /**
+     * Tests, without changing anything, whether a socket proxy or an authorization plugin blocks changes to the Swarm,
+     * and so would block {@link #forceNewCluster}. Returns the HTTP status and error message of the rejection, if any.
+     */
+    default Optional<String> findSwarmWriteRejection() {
+        return Optional.empty();
+    }
+
     /** Returns Docker's data root directory, or empty until a poll has reported it. */
     default Optional<String> dataRoot() {
         return Optional.empty();

@@ -51,6 +51,9 @@ public final class DockerSwarmGateway implements SwarmGateway {
     /** Forcing a new cluster takes about 9 seconds, but much longer if Docker runs into its internal timeouts. */
     private static final Duration FORCE_TIMEOUT = Duration.ofSeconds(90);
 
+    /** The check is part of a forecast, which another agent expects within about two seconds. */
+    private static final Duration WRITE_CHECK_TIMEOUT = Duration.ofSeconds(1);
+
     private final DockerApi pollApi;
     private final DockerApi forceApi;
     private final DockerCrashLog crashLog = new DockerCrashLog();
@@ -166,6 +169,12 @@ public final class DockerSwarmGateway implements SwarmGateway {
         lastForceAddresses = readNodeAddresses().orElse(lastForceAddresses);
         return forceApi.post("/swarm/init", forceBody(request))
                 .map(node -> "Docker answered 200, node " + node.asText());
+    }
+
+    @Override
+    public Optional<String> findSwarmWriteRejection() {
+        return new DockerWriteCheck(forceApi.client(), WRITE_CHECK_TIMEOUT)
+                .findRejection(DockerWriteCheck.Section.SWARM);
     }
 
     Optional<NodeAddresses> readNodeAddresses() {

@@ -237,6 +237,19 @@ public final class Reconciler {
         return queries.run(query);
     }
 
+    /** Withdraws the forecast of a forced recovery if Docker's socket would reject the request. */
+    private PeerReply.Forecast checkWriteAccess(PeerReply.Forecast forecast) {
+        if (forecast.verdict() != PeerReply.Forecast.Verdict.FORCE) {
+            return forecast;
+        }
+        return environment
+                .swarm()
+                .findSwarmWriteRejection()
+                .map(rejection -> Forecaster.refusal(
+                        new Plan.Refuse(Reason.DOCKER_SOCKET_RESTRICTED, rejection), world.get()))
+                .orElse(forecast);
+    }
+
     /** Replies to another agent within about two seconds. A request for an action is passed on to the rules. */
     public PeerReply handlePeerRequest(String requester, PeerRequest request) {
         return switch (request) {
@@ -245,7 +258,7 @@ public final class Reconciler {
                 if (world.get().hasLeader()) {
                     queries.run(new Query.InspectDaemon());
                 }
-                yield Forecaster.forecast(world.get(), whatIf, gate);
+                yield checkWriteAccess(Forecaster.forecast(world.get(), whatIf, gate));
             }
             case PeerRequest.Heal _ -> healRequests.handlePeerRequest(requester);
 

@@ -76,6 +76,27 @@ class DockerSwarmGatewayTest {
         assertThat(docker.requests()).hasSize(1);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            <html><body><h1>403 Forbidden</h1>~Request forbidden by rules.~</body></html> | 403 Forbidden Request forbidden by rules.
+            <!DOCTYPE html><html><head><title>403</title></head><body>Forbidden</body></html> | Forbidden
+            Forbidden~by a filter~                                                        | Forbidden by a filter
+            {"message":"expected <ip>:<port>"}                                            | expected <ip>:<port>
+            """)
+    void reducesErrorPageOfProxyToOneLineOfText(String body, String expected) {
+        docker.respond("/swarm/init", 403, body.replace('~', '\n'));
+        assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, Optional.empty())))
+                .isEqualTo(new ApiReply.Refused<>(403, expected));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"400,", "500,", "503,", "401, HTTP 401: no", "403, HTTP 403: no", "405, HTTP 405: no"})
+    void detectsFilterWithRequestThatCannotSucceed(int status, String expected) {
+        docker.respond("/swarm/update", status, "no");
+        assertThat(gateway.findSwarmWriteRejection()).isEqualTo(Optional.ofNullable(expected));
+        assertThat(docker.requests()).containsExactly("POST /swarm/update?version=holdfast-write-check {\"Name\":0}");
+    }
+
     /** A force is never retried, so it must not use a pooled connection from before the restart. */
     @Test
     void sendsForceOverNewConnectionAfterDockerRestart() throws IOException {

@@ -24,6 +24,10 @@ import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.HypotheticalLoss;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
@@ -31,6 +35,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
@@ -175,6 +180,41 @@ class ReconcilerTest {
             };
         };
         assertThat(fixture.loseLeader().runSeconds(600).forceResults()).containsExactly(expected);
+    }
+
+    @Test
+    void recordsRejectedForceAtOnceWithDockersError() {
+        fixture.onForce = _ -> new ApiReply.Refused<>(403, "Forbidden");
+        fixture.loseLeader().runSeconds(600);
+        ActionHistory.Entry force =
+                fixture.reconciler.world().history().executed(Action.FORCE).getFirst();
+        assertThat(force.result()).isEqualTo(Result.FAILURE);
+        assertThat(force.message()).isEqualTo("Docker rejected the request (HTTP 403): Forbidden");
+        assertThat(force.endedAt().since(force.startedAt())).isLessThan(Duration.ofSeconds(5));
+    }
+
+    /** Docker validates the cluster's settings only after it has formed the new cluster. */
+    @Test
+    void countsRejectedForceAsSuccessIfItTookEffect() {
+        fixture.onForce = _ -> {
+            fixture.dockerReplies = SwarmFixtures::soleManager;
+            return new ApiReply.Refused<>(400, "error updating cluster settings");
+        };
+        assertThat(fixture.loseLeader().runSeconds(600).forceResults()).containsExactly(Result.SUCCESS);
+    }
+
+    @Test
+    void forecastsNoRecoveryIfSocketRejectsForce() {
+        HypotheticalLoss loss = new HypotheticalLoss(Set.of("m2"), Set.of(), Set.of(), Set.of(), Set.of());
+        PeerRequest whatIf = new PeerRequest.WhatIf(loss, /* master= */ true, Optional.empty());
+        fixture.master(true).runSeconds(60);
+        PeerReply.Forecast unfiltered = (PeerReply.Forecast) fixture.reconciler.handlePeerRequest("a1", whatIf);
+        assertThat(unfiltered.verdict()).isEqualTo(PeerReply.Forecast.Verdict.FORCE);
+
+        fixture.stubs.put("findSwarmWriteRejection", _ -> Optional.of("HTTP 403: Forbidden"));
+        PeerReply.Forecast filtered = (PeerReply.Forecast) fixture.reconciler.handlePeerRequest("a1", whatIf);
+        assertThat(filtered.verdict()).isEqualTo(PeerReply.Forecast.Verdict.REFUSE);
+        assertThat(filtered.explanation()).contains("HTTP 403: Forbidden");
     }
 
     /** A write to an SD card can take seconds, and so can a poll of a Docker daemon without a quorum. */

@@ -5,28 +5,40 @@ import dev.holdfast.config.TrackConfig;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
+import dev.holdfast.swarm.docker.DockerWriteCheck;
 import dev.holdfast.swarm.docker.OwnContainer;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The {@link Doctor}'s check that Docker's socket exists, is accessible and accepts connections.
+ * The {@link Doctor}'s check that Docker's socket exists, is accessible, and accepts connections and changes.
  *
  * @param progress receives the name of the check as it starts
  */
 record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<String> progress) {
-    void run(boolean agentRuns) {
+    private static final Duration WRITE_CHECK_TIMEOUT = Duration.ofSeconds(5);
+
+    /**
+     * Runs the check.
+     *
+     * @param policy the policy that is in effect on this host
+     */
+    void run(boolean agentRuns, HealMode policy) {
         if (!config.swarm().enabled()) {
             return;
         }
@@ -63,8 +75,31 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
                     "Nobody listens at " + socket + ".",
                     "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast status")));
         } else {
-            results.addCheck(List.of());
+            results.addCheck(checkWrites(socket, policy));
         }
+    }
+
+    private List<Finding> checkWrites(Path socket, HealMode policy) {
+        DockerWriteCheck check =
+                new DockerWriteCheck(new DockerConnection(config.swarm().dockerHost()), WRITE_CHECK_TIMEOUT);
+        Map<DockerWriteCheck.Section, String> rejections = check.findRejections();
+        if (rejections.isEmpty() || check.isOutsideSwarm()) {
+            return List.of();
+        }
+        String sections =
+                rejections.keySet().stream().map(DockerWriteCheck.Section::path).collect(Collectors.joining(", "));
+        Finding finding = new Finding(
+                FindingCode.DOCKER_SOCKET_RESTRICTED,
+                socket.toString(),
+                "Docker's socket rejects changes",
+                "A socket proxy or an authorization plugin blocks POST requests to " + sections + " ("
+                        + rejections.values().iterator().next()
+                        + "). Holdfast needs them to recover the Swarm and to protect stateful services.",
+                OwnContainer.exists()
+                        ? "Recreate the container with Docker's own socket: -v /var/run/docker.sock:/var/run/docker.sock"
+                        : "Set swarm.docker-host to Docker's own socket, or allow these requests in the proxy or plugin.");
+        // A read-only socket is a reasonable choice for an agent that only observes.
+        return List.of(policy.repairsAutomatically() ? finding : finding.asNote());
     }
 
     /** Says what the encrypted overlay networks need, if there are any. No test packet can stand in for theirs. */

@@ -5,12 +5,14 @@ import dev.holdfast.agent.cluster.survey.ContainerSetup;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostFindings;
+import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.agent.runtime.Capability;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.RootCauses;
@@ -137,7 +139,7 @@ public final class Doctor {
                             container.checkAccess(config.node(), config.swarm().enabled())));
         }
         DockerSocketCheck docker = new DockerSocketCheck(config, results, progress);
-        docker.run(/* agentRuns= */ cluster.isPresent());
+        docker.run(/* agentRuns= */ cluster.isPresent(), effectivePolicy(cluster));
         new NetworkChecks(config, fix, host, results, progress).run();
         List<String> untestedTraffic;
         if (cluster.isPresent()) {
@@ -154,6 +156,13 @@ public final class Doctor {
                 Stream.concat(untestedTraffic.stream(), docker.describeEncryptedNetworks().stream())
                         .toList(),
                 untestedTraffic.isEmpty() ? List.of() : FirewallAdvice.commandsToOpenAllPorts(config));
+    }
+
+    /** Prefers the running agent's policy, because the file does not show one that was set for the whole cluster. */
+    private HealMode effectivePolicy(Optional<ClusterReport> cluster) {
+        return cluster.flatMap(report -> report.agents().getFirst().swarm())
+                .map(SwarmReport::policy)
+                .orElse(config.swarm().heal().mode());
     }
 
     private void checkCapabilities() {

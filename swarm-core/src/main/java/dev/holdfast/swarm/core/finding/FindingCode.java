@@ -189,6 +189,8 @@ public enum FindingCode implements LabelledEnum {
     DOCKER_SOCKET_MISSING(Severity.WARNING, Scope.DOCTOR),
     /** The current user lacks permission to use Docker's socket, or no daemon is listening on it. */
     DOCKER_SOCKET_INACCESSIBLE(Severity.ERROR, Scope.DOCTOR),
+    /** A socket proxy or an authorization plugin blocks changes that Holdfast has to make through Docker's socket. */
+    DOCKER_SOCKET_RESTRICTED(Severity.ERROR, Scope.DOCTOR),
 
     /** The process lacks a Linux capability that the agent requires. */
     CAPABILITY_MISSING(Severity.ERROR, Scope.DOCTOR),

@@ -199,6 +199,8 @@ public enum Reason implements LabelledEnum {
     CA_UNKNOWN("the CA of this node's swarm is unknown, so the swarm can't be verified; leave and join by hand"),
     MANAGERS_UNREACHABLE("no manager of the swarm to join can be reached from here"),
     CALL_FAILED("the call to Docker failed"),
+    /** Only a forecast has this reason. In a real quorum loss, the agent sends the request and reports the error. */
+    DOCKER_SOCKET_RESTRICTED("a socket proxy or an authorization plugin blocks changes to the Swarm"),
     NO_LEADER("without a leader nothing can be changed"),
     WOULD_LOSE_QUORUM("the remaining managers would have no quorum"),
 

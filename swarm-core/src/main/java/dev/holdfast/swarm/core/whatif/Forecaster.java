@@ -38,15 +38,7 @@ public final class Forecaster {
     public static Forecast forecast(World realWorld, PeerRequest.WhatIf request, Gate gate) {
         if (realWorld.policy() == HealMode.MANUAL) {
             // Neither the delays nor a delegate matter, because the recovery starts with the operator.
-            Plan refusal = new Plan.Refuse(Reason.POLICY_MANUAL);
-            return new Forecast(
-                    Forecast.Verdict.REFUSE,
-                    refusal.reason(),
-                    refusal.explanation(),
-                    /* afterSeconds= */ 0,
-                    /* delay= */ Optional.empty(),
-                    /* delegate= */ Optional.empty(),
-                    Recovery.findRestartObstacle(realWorld));
+            return refusal(new Plan.Refuse(Reason.POLICY_MANUAL), realWorld);
         }
         DryRun dryRun =
                 realWorld.simulateLoss(request.loss()).update(new Observation.MastershipChanged(request.master()));
@@ -83,6 +75,18 @@ public final class Forecaster {
             Timestamp nextPoll = Timestamp.later(world.now().plus(TIME_STEP), lastHoldStart);
             dryRun = dryRun.advanceTo(Timestamp.earlier(nextPoll, wait.until()));
         }
+    }
+
+    /** Returns the forecast of a host that would not recover the Swarm, however long it waited. */
+    public static Forecast refusal(Plan.Refuse refusal, World realWorld) {
+        return new Forecast(
+                Forecast.Verdict.REFUSE,
+                refusal.reason(),
+                refusal.explanation(),
+                /* afterSeconds= */ 0,
+                /* delay= */ Optional.empty(),
+                /* delegate= */ Optional.empty(),
+                Recovery.findRestartObstacle(realWorld));
     }
 
     /** Simulates one poll of all queries of the rule, and the heal request of a delegating MASTER if there is one. */
