@@ -208,7 +208,7 @@ class ContainerTest {
                 LONG,
                 () -> survivor.host()
                         .read("host/var/lib/holdfast/heal-journal.jsonl")
-                        .contains("quorum healed"));
+                        .contains("quorum recovered"));
         assertThat(state(survivor, "StartedAt"))
                 .as("the container's start after the restart of Docker")
                 .isNotEqualTo(started);

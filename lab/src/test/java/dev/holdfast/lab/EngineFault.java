@@ -26,7 +26,7 @@ enum EngineFault implements SwarmTrial.Scenario {
                 }
             });
             QuorumLoss.loseForGood(trial, lost(trial));
-            trial.agent(survivor).process().awaitLine("healed, this node leads", SwarmTrial.RAFT);
+            trial.agent(survivor).process().awaitLine("quorum recovered", SwarmTrial.RAFT);
             assertThat(trial.agent(survivor).metric("holdfast_swarm_force_total", "result", "success"))
                     .isOne();
             backAgain(trial, 1);

@@ -145,7 +145,8 @@ class HandMadeContainerTest {
                 Await.LIMIT,
                 () -> holdfast(a, "whatif --lose b")
                         .contains(
-                                "You must then restart Docker there yourself: the agent's container lacks --restart always."));
+                                "You must then restart Docker there yourself: the agent's container was not started"
+                                        + " with --restart always."));
 
         on(a, "docker update --restart always holdfast");
         Await.until(

@@ -68,7 +68,7 @@ class HealingTest {
         agentA.awaitRefusal("witness-unreachable", LIMIT);
 
         agentB.reload(SwarmStatesTest.config(b, 100, engineB.url(), engineB.restartSetting()));
-        agentB.process().awaitLine("quorum healed", LIMIT);
+        agentB.process().awaitLine("quorum recovered", LIMIT);
         Await.until("b to lead a Swarm that works", LIMIT, () -> Swarm.leads(engineB));
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);
         Await.untilEqual("b's secrets", LIMIT, () -> Swarm.secrets(engineB), List.of("password"));

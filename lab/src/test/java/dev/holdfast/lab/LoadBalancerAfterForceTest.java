@@ -26,7 +26,7 @@ class LoadBalancerAfterForceTest {
 
             startReloadedProxy(survivor);
             loseTheOtherManager(trial);
-            trial.agent(survivor).process().awaitLine("quorum healed", SwarmTrial.REUNION);
+            trial.agent(survivor).process().awaitLine("quorum recovered", SwarmTrial.REUNION);
             Await.untilEqual(
                     "the proxy",
                     SwarmTrial.SOON,
@@ -163,7 +163,7 @@ class LoadBalancerAfterForceTest {
 
                     String slowDown = "for i in $(seq 20); do kill -STOP $0; sleep 0.6; kill -CONT $0; sleep 0.1; done";
                     survivor.host().exec("sh", "-c", slowDown, String.valueOf(survivor.pid()));
-                    agent.process().awaitLine("quorum healed", SwarmTrial.REUNION);
+                    agent.process().awaitLine("quorum recovered", SwarmTrial.REUNION);
 
                     Await.until("gossip", SwarmTrial.SOON, () -> RepairsTest.gossipPeers(survivor) > 0);
                     trial.assertForces(1);

@@ -62,7 +62,7 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         Await.until(
                 "the end of the heal",
                 limit,
-                () -> trial.logged(survivor, since, line -> line.contains("quorum healed"))
+                () -> trial.logged(survivor, since, line -> line.contains("quorum recovered"))
                         .isPresent());
     }
 

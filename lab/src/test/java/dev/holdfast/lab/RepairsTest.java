@@ -73,7 +73,7 @@ class RepairsTest {
                     List<Dockerd> lost = trial.managersBut(List.of(healer));
                     trial.managers()
                             .forEach(engine ->
-                                    trial.agent(engine).process().awaitLine("the services are healthy", REPAIR));
+                                    trial.agent(engine).process().awaitLine("the services passed the task and port checks", REPAIR));
                     for (Dockerd engine : lost) {
                         trial.agent(engine).close();
                         engine.kill();
@@ -336,7 +336,7 @@ class RepairsTest {
     }
 
     private static void awaitChecked(SwarmTrial trial) {
-        trial.agent(trial.manager(1)).process().awaitLine("the services are healthy", REPAIR);
+        trial.agent(trial.manager(1)).process().awaitLine("the services passed the task and port checks", REPAIR);
     }
 
     private static void assertCured(SwarmTrial trial, String action) {

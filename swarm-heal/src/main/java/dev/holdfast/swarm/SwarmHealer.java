@@ -70,7 +70,7 @@ public final class SwarmHealer implements AutoCloseable {
                 }
             }
         } catch (InterruptedException e) {
-            LOG.debug("Swarm: no longer watched");
+            LOG.debug("Swarm: monitoring stopped");
         }
     }
 
@@ -79,7 +79,7 @@ public final class SwarmHealer implements AutoCloseable {
             return reconciler.runRound();
         } catch (RuntimeException e) {
             if (!threads.isShutdown()) {
-                LOG.error("Swarm: a round failed; trying again", e);
+                LOG.error("Swarm: reconciliation failed; retrying", e);
             }
             return RETRY_DELAY;
         }

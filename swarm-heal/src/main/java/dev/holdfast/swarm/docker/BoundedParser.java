@@ -85,7 +85,7 @@ final class BoundedParser extends JsonParserDelegate {
         bytesSinceOpeningBrace += tokenBytes;
         objectBytes += tokenBytes;
         if (objectBytes > MAX_OBJECT_BYTES) {
-            throw new StreamConstraintsException("one object takes more than " + MAX_OBJECT_BYTES + " bytes");
+            throw new StreamConstraintsException("a single object is larger than " + MAX_OBJECT_BYTES + " bytes");
         }
         return currentToken();
     }

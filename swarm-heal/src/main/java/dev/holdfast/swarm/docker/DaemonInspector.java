@@ -39,8 +39,8 @@ final class DaemonInspector {
         }
         ApiReply<OwnContainer> reply = OwnContainer.inspect(api.client(), api.timeout());
         return reply instanceof ApiReply.Refused<OwnContainer>
-                ? new ApiReply.Ok<>(Optional.of("Docker does not know the agent's container"))
-                : reply.map(own -> Optional.of("the agent's container lacks --restart always")
+                ? new ApiReply.Ok<>(Optional.of("Docker cannot find the agent's container"))
+                : reply.map(own -> Optional.of("the agent's container was not started with --restart always")
                         .filter(_ -> !own.returnsWithDocker()));
     }
 
@@ -68,7 +68,7 @@ final class DaemonInspector {
     static Optional<String> findStartError(Path file, String version) {
         // Before version 23, Docker rejects an empty file and ignores text after the JSON object.
         boolean before23 = version.matches("(1\\d|20)\\..*");
-        String invalid = "first repair " + file + ", which is not valid JSON";
+        String invalid = "first fix " + file + ", which is not valid JSON";
         try {
             ObjectReader reader = before23
                     ? DockerJson.JSON.reader()
@@ -81,10 +81,10 @@ final class DaemonInspector {
                     && settings.path("iptables").asBoolean(true)
                     && !settings.at("/features/swarm-nftables").asBoolean()) {
                 return Optional.of(
-                        "first remove the nftables backend from " + file + ": it does not work with a Swarm");
+                        "first remove the nftables backend from " + file + ", because it is incompatible with Swarm mode");
             }
             if (settings.path("live-restore").asBoolean()) {
-                return Optional.of("first remove live-restore from " + file + ": it does not work with a Swarm");
+                return Optional.of("first remove live-restore from " + file + ", because it is incompatible with Swarm mode");
             }
             return Optional.empty();
         } catch (JacksonException e) {

@@ -62,7 +62,7 @@ record DockerApi(DockerConnection client, Duration timeout) {
         return client.send("GET", path, Optional.empty(), timeout, response -> {
             try (BoundedParser parser = parser(response, type)) {
                 if (parser.nextToken() != JsonToken.START_ARRAY) {
-                    throw new IOException("Docker's answer is not a list");
+                    throw new IOException("Docker's response is not a list");
                 }
                 List<T> elements = new ArrayList<>();
                 while (parser.nextElement()) {
@@ -113,7 +113,7 @@ record DockerApi(DockerConnection client, Duration timeout) {
         ObjectReader reader = DockerJson.JSON.readerFor(type);
         return client.send(method, path, body, timeout, response -> {
             try (BoundedParser parser = parser(response, type)) {
-                return Objects.requireNonNull(reader.<M>readValue(parser), "an empty answer");
+                return Objects.requireNonNull(reader.<M>readValue(parser), "empty response");
             }
         });
     }
@@ -176,7 +176,7 @@ record DockerApi(DockerConnection client, Duration timeout) {
         return get(path, RawObject.class).flatMap(item -> {
             ObjectNode spec = item.spec();
             if (spec == null || item.version() == null) {
-                return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "there is no spec");
+                return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "Docker's response has no Spec");
             }
             ObjectNode before = spec.deepCopy();
             change.accept(spec);

@@ -138,9 +138,9 @@ public final class DockerConnection {
             if (responseStarted.get() && method.equals("GET")) {
                 // Docker starts a GET response only when it has all the data, so the time went into reading it.
                 return new ApiReply.Failed<>(
-                        ConnectionFault.TOO_LARGE, "the answer is too large to read in " + timeout.toSeconds() + " s");
+                        ConnectionFault.TOO_LARGE, "the response is too large to read within " + timeout.toSeconds() + " s");
             }
-            return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "no answer within " + timeout.toSeconds() + " s");
+            return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "no response within " + timeout.toSeconds() + " s");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "interrupted");
@@ -181,9 +181,9 @@ public final class DockerConnection {
             // Jackson's messages may quote the response, except for those about exceeded limits.
             if (Objects.requireNonNullElse(e.getCause(), e) instanceof StreamConstraintsException limit) {
                 return new ApiReply.Failed<>(
-                        ConnectionFault.TOO_LARGE, "the answer is too large: " + limit.getOriginalMessage());
+                        ConnectionFault.TOO_LARGE, "the response is too large: " + limit.getOriginalMessage());
             }
-            return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "the answer is not JSON of the expected form");
+            return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "the response is not in the expected JSON format");
         } catch (IOException | RuntimeException e) {
             return new ApiReply.Failed<>(classifyFailure(e), describeFailure(e));
         }

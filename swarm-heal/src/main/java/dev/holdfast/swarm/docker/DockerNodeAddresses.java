@@ -38,7 +38,8 @@ record DockerNodeAddresses(NodeAddresses previous) {
                     nonEmpty(text(state, "DataPathAddr"))));
         } catch (IOException e) {
             LOG.warn(
-                    "Swarm: if this node has a --listen-addr or --data-path-addr, it may lose them: cannot read {}",
+                    "Swarm: a custom --listen-addr or --data-path-addr of this node may be lost, because Docker's"
+                            + " state file cannot be read: {}",
                     e.getMessage());
             return Optional.empty();
         }

@@ -105,7 +105,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
             String manager = text(tokens.getManager());
             if (worker.isBlank() || manager.isBlank()) {
                 return new ApiReply.Failed<>(
-                        ConnectionFault.NOT_UNDERSTOOD, "the answer to GET /swarm has no join tokens");
+                        ConnectionFault.NOT_UNDERSTOOD, "the response to GET /swarm has no join tokens");
             }
             return new ApiReply.Ok<>(new JoinTokens(new Secret(worker), new Secret(manager)));
         });

@@ -168,7 +168,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     public ApiReply<String> forceNewCluster(ForceRequest request) {
         lastForceAddresses = readNodeAddresses().orElse(lastForceAddresses);
         return forceApi.post("/swarm/init", forceBody(request))
-                .map(node -> "Docker answered 200, node " + node.asText());
+                .map(node -> "Docker returned 200, node " + node.asText());
     }
 
     @Override
@@ -204,7 +204,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
         JsonNode swarm = root.path("Swarm");
         if (!swarm.isObject()) {
             return new ApiReply.Failed<>(
-                    ConnectionFault.NOT_UNDERSTOOD, "the answer to GET /info has no Swarm section");
+                    ConnectionFault.NOT_UNDERSTOOD, "the response to GET /info has no Swarm section");
         }
         List<Manager> remote = swarm.path("RemoteManagers")
                 .valueStream()

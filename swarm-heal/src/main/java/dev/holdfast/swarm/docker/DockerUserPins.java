@@ -53,7 +53,7 @@ public final class DockerUserPins {
             ApiReply<String> nextWrite = api.rewrite("/nodes/" + ownNodeId);
             if (!(nextWrite instanceof ApiReply.Ok<String>)) {
                 LOG.warn(
-                        "Swarm: a power cut before the Swarm's next change may undo the pin: {}", nextWrite.describe());
+                        "Swarm: the pin may be lost if power fails before the next change to the Swarm: {}", nextWrite.describe());
             }
         }
         return reply;

@@ -53,7 +53,7 @@ public final class HostCommand {
         return exit.map(response -> response.path("StatusCode").asInt())
                 .flatMap(status -> status == 0
                         ? new ApiReply.Ok<>(command + " succeeded")
-                        : failure(command + " ended with status " + status));
+                        : failure(command + " exited with status " + status));
     }
 
     private static ApiReply<String> failure(String text) {

@@ -53,7 +53,7 @@ public record OwnContainer(
         Matcher id = ID.matcher(MountTable.read("/proc/self/mountinfo"));
         return id.find()
                 ? new ApiReply.Ok<>(id.group(1))
-                : new ApiReply.Refused<>(HttpURLConnection.HTTP_NOT_FOUND, "the agent can't find its own container");
+                : new ApiReply.Refused<>(HttpURLConnection.HTTP_NOT_FOUND, "the agent cannot find its own container");
     }
 
     /**

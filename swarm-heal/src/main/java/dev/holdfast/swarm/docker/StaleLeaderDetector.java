@@ -35,7 +35,8 @@ public final class StaleLeaderDetector {
     private static final Duration RECOVERY_TIME = Duration.ofSeconds(5);
 
     static final String STALE_LEADER_MESSAGE =
-            "Docker says that it leads, but it does not hear a quorum; it is cut off, or its disk hangs";
+            "Docker reports this node as the leader, but it cannot reach a quorum; the node is isolated, or its disk"
+                    + " is stalled";
 
     private final IntFunction<Collection<Duration>> idleTimes;
     private final LongSupplier clock;

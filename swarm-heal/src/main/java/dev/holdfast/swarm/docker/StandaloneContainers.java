@@ -175,7 +175,7 @@ final class StandaloneContainers {
         });
         if (!(reply instanceof ApiReply.Ok<Integer>)) {
             return List.of(CheckResult.notChecked(
-                    CheckResult.Kind.CONTAINER, "containers outside of services, because Docker did not answer"));
+                    CheckResult.Kind.CONTAINER, "standalone containers, because Docker did not respond"));
         }
 
         List<CheckResult> results = new ArrayList<>();
@@ -197,7 +197,7 @@ final class StandaloneContainers {
                     .toList();
         }
         return List.of(CheckResult.notChecked(
-                CheckResult.Kind.CONTAINER, "containers outside of services on network " + networkId));
+                CheckResult.Kind.CONTAINER, "standalone containers on network " + networkId));
     }
 
     /**
@@ -215,7 +215,7 @@ final class StandaloneContainers {
                         CheckResult.Kind.CONTAINER,
                         text(endpoint.getValue(), "Name"),
                         false,
-                        "container %1$s has dropped off network %2$s; docker restart %1$s brings it back"
+                        "container %1$s is disconnected from network %2$s; run docker restart %1$s to reconnect it"
                                 .formatted(text(endpoint.getValue(), "Name"), text(network, "Name"))))
                 .toList();
     }
@@ -239,7 +239,7 @@ final class StandaloneContainers {
                         CheckResult.Kind.SERVICE_NAME,
                         service,
                         false,
-                        "the name %s leads to no task on network %s".formatted(service, text(network, "Name"))));
+                        "the name %s does not resolve to any task on network %s".formatted(service, text(network, "Name"))));
     }
 
     /** Any worker can give a container the name of a task, and must not get another network's service restarted that way. */

@@ -145,7 +145,7 @@ public interface StateFolder {
                     .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .readValue(json, type));
         } catch (JacksonException e) {
-            throw new IOException(pathOf(name) + " cannot be understood: " + e.getOriginalMessage(), e);
+            throw new IOException(pathOf(name) + " cannot be parsed: " + e.getOriginalMessage(), e);
         }
     }
 
@@ -192,7 +192,7 @@ public interface StateFolder {
         int end = text.indexOf('\n');
         String line = end < 0 ? text : text.substring(0, end);
         if (!Arrays.equals(content, withChecksum(line))) {
-            throw new IOException(pathOf(name) + " is damaged: the checksum is wrong");
+            throw new IOException(pathOf(name) + " is corrupt: checksum mismatch");
         }
         return line;
     }
@@ -234,7 +234,7 @@ public interface StateFolder {
         public boolean reserveSpace(String name) throws IOException {
             Files.createDirectories(directory);
             if (!Files.isWritable(directory) || !Files.isWritable(privateFile(name))) {
-                throw new IOException("the folder or the file is read-only");
+                throw new IOException("the directory or file is read-only");
             }
             long missingReserveBytes = RESERVE_BYTES - size(RESERVE_FILE);
             boolean saveFails =

@@ -58,7 +58,7 @@ public interface Threads {
                     permits.acquire(MAX_CONCURRENCY);
                 } catch (InterruptedException | RejectedExecutionException e) {
                     Thread.currentThread().interrupt();
-                    throw new CancellationException("the agent stops");
+                    throw new CancellationException("the agent is stopping");
                 }
                 return results.stream().map(CompletableFuture::join).toList();
             }

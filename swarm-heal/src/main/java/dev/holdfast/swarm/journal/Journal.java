@@ -104,7 +104,7 @@ public final class Journal {
             }
             if (writeFailed) {
                 folder.append(
-                        FILE, JournalCodec.encodeNote(clock.now(), "journal", "the journal can be written again"));
+                        FILE, JournalCodec.encodeNote(clock.now(), "journal", "the journal is writable again"));
                 writeFailed = false;
             }
             return StorageStatus.HEALTHY;

@@ -93,7 +93,7 @@ final class Executor {
                 return journal.end(entry, Result.CANCELLED, plan.labelledExplanation());
             }
             if (isAgentStopping()) {
-                return journal.end(entry, Result.CANCELLED, "the agent stops");
+                return journal.end(entry, Result.CANCELLED, "the agent is stopping");
             }
             return executeAndJournal(confirmed, entry);
         }
@@ -183,7 +183,7 @@ final class Executor {
         if (requiredPins(admitted).isEmpty() && !pins.isEmpty()) {
             // The need for pins arose during the final check, so no watchdog is ready. The next attempt will wait for
             // one.
-            return new Plan.Refuse(Reason.STALE_EVIDENCE, "a service needs a pin now");
+            return new Plan.Refuse(Reason.STALE_EVIDENCE, "a service now needs to be pinned first");
         }
         try {
             watchdog.arm(pins);
@@ -199,7 +199,7 @@ final class Executor {
     }
 
     private static Plan watchdogUnavailable(Exception cause) {
-        return new Plan.Refuse(Reason.NO_PIN_WATCHDOG, cause.getMessage() + "; holdfast heal now does without it");
+        return new Plan.Refuse(Reason.NO_PIN_WATCHDOG, cause.getMessage() + "; run holdfast heal now to recover without the watchdog");
     }
 
     private static List<Operation.ServicePin> requiredPins(Plan plan) {
@@ -222,16 +222,16 @@ final class Executor {
     private String keepVolumes(TaskContainer task) {
         ApiReply<String> reply = environment.services().keepVolumes(task);
         if (reply instanceof ApiReply.Ok<String>(String removalCommand)) {
-            return "the unnamed volumes of %s are kept in a stopped container. To delete them: %s"
+            return "the anonymous volumes of %s are kept in a stopped container. To delete them: %s"
                     .formatted(task.service(), removalCommand);
         }
-        return "the unnamed volumes of " + task.service() + " could not be kept: " + reply.describe();
+        return "the anonymous volumes of " + task.service() + " could not be kept: " + reply.describe();
     }
 
     /** Returns the journaled action if the rule and the gate still admit it, otherwise the reason to cancel it. */
     private Plan finalCheck(Rule rule, ActionHistory.Entry journaled) throws IOException {
         ActionHistory.Entry entry = journaled;
-        Plan cancellation = new Plan.Refuse(Reason.STALE_EVIDENCE, "things change faster than this host can act");
+        Plan cancellation = new Plan.Refuse(Reason.STALE_EVIDENCE, "the Swarm's state kept changing during the final safety check");
         for (int attempt = 0; attempt < MAX_FINAL_CHECK_ATTEMPTS; attempt++) {
             World current = world.get();
             Plan plan = gate.decide(rule, current);
@@ -354,7 +354,7 @@ final class Executor {
                 .clock()
                 .await(() -> queries.run(new Query.PollDocker()).snapshot().selfIsLeader(), timeout);
         SwarmSnapshot snapshot = world.get().docker().snapshot().orElseThrow();
-        String text = reply.describe() + "; afterwards: " + snapshot.state() + ", " + snapshot.detail();
+        String text = reply.describe() + "; state afterward: " + snapshot.state() + ", " + snapshot.detail();
         // After an error, a leader may have won an ordinary election. Only a force removes members from Raft, and
         // another manager may have joined it already.
         List<String> members = snapshot.managers().stream().map(Manager::id).toList();

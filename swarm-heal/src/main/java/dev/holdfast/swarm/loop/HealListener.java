@@ -30,6 +30,6 @@ public interface HealListener {
 
     /** Called when one part of a round throws an exception. The rest of the round continues. */
     default void onInternalError(RuntimeException error) {
-        LoggerFactory.getLogger(Reconciler.class).error("Swarm: a part of a round failed", error);
+        LoggerFactory.getLogger(Reconciler.class).error("Swarm: a reconciliation step failed", error);
     }
 }

@@ -100,11 +100,11 @@ public final class HealRequests {
 
     /** Forces a new cluster if {@link ForceConditions#decideOnOperatorRequest} allows it. May take several minutes. */
     public Outcome heal() {
-        LOG.warn("Swarm: an operator orders to heal now");
+        LOG.warn("Swarm: an operator requested a forced recovery (holdfast heal now)");
         Outcome outcome = runExclusively(this::evaluateAndHeal, refusal -> new Outcome(refusal, Optional.empty()));
         if (outcome.entry().isEmpty()) {
             journal.note(
-                    "order", "order to heal not carried out: " + outcome.plan().labelledExplanation());
+                    "order", "the requested recovery was not started: " + outcome.plan().labelledExplanation());
         }
         return outcome;
     }
@@ -129,7 +129,7 @@ public final class HealRequests {
      */
     private <T> T runExclusively(Supplier<T> work, Function<Plan, T> onBusy) {
         if (!busy.compareAndSet(false, true)) {
-            return onBusy.apply(new Plan.Refuse(Reason.CHANGE_IN_PROGRESS, "another holdfast heal now"));
+            return onBusy.apply(new Plan.Refuse(Reason.CHANGE_IN_PROGRESS, "another holdfast heal now is already running"));
         }
         try {
             world.submit(new Observation.OperatorRequested(OperatorRequest.GATHER_EVIDENCE));
@@ -175,7 +175,7 @@ public final class HealRequests {
         while (true) {
             boolean interrupted = !clock.sleepOneSecond();
             if (interrupted) {
-                throw new CancellationException("the agent stops");
+                throw new CancellationException("the agent is stopping");
             }
             Optional<Outcome> outcome = findOutcome(world.get(), earlierEntries, submittedAt);
             if (outcome.isPresent()) {
@@ -227,7 +227,7 @@ public final class HealRequests {
         boolean isRepeat = current.responsibilities().peerRequests().stream()
                 .anyMatch(earlier -> earlier.value().equals(request));
         if (!isRepeat) {
-            LOG.info("Swarm: {} asks this node to heal", requester);
+            LOG.info("Swarm: {} asked this node to recover the quorum", requester);
         }
         world.submit(request);
         return new PeerReply.Done(gate.decide(Rules.FORCE, world.get()).explanation());

@@ -145,7 +145,7 @@ final class QueryScheduler {
             result = sensors.run(query, snapshot);
         } catch (RuntimeException e) {
             if (!Thread.currentThread().isInterrupted()) {
-                LOG.error("Swarm: the sensor {} failed", query.getClass().getSimpleName(), e);
+                LOG.error("Swarm: query {} failed", query.getClass().getSimpleName(), e);
             }
         } finally {
             lastAttempts.put(

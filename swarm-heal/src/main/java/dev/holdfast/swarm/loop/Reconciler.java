@@ -273,7 +273,7 @@ public final class Reconciler {
             case PeerRequest.Inventory _ -> rejoinRequests.inventory();
             case PeerRequest.Readmit readmit -> rejoinRequests.readmit(requester, readmit);
 
-            default -> new PeerReply.Refused("unknown-request", "not about healing");
+            default -> new PeerReply.Refused("unknown-request", "not a recovery request");
         };
     }
 

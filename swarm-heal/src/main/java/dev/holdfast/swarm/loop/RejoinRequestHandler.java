@@ -60,7 +60,7 @@ record RejoinRequestHandler(CurrentWorld currentWorld, SwarmAdministration docke
             case RejoinAdmission.Refused(Reason reason, Optional<String> detail) -> PeerReply.refused(reason, detail);
             case RejoinAdmission.Granted(boolean asManager, List<Endpoint> managers) -> {
                 LOG.info(
-                        "Swarm: {} may rejoin as a {}, in the place of node {}",
+                        "Swarm: {} may rejoin as a {}, replacing node {}",
                         agent,
                         asManager ? "manager" : "worker",
                         nodeId);

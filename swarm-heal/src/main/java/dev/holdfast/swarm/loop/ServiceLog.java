@@ -74,7 +74,8 @@ final class ServiceLog {
         // A recovery that finished before this agent started has been noted by the previous run.
         boolean finishedInThisRun = world.transientState().startedAt().isBefore(recovery.lastProgress());
         if (finishedInThisRun) {
-            journal.note("healed", "quorum healed, this node leads; the services restart now and are not checked yet");
+            journal.note("healed", "quorum recovered, and this node is the leader; the services are restarting and"
+                    + " have not been checked yet");
         }
     }
 
@@ -82,12 +83,12 @@ final class ServiceLog {
         loggedHealthy = true;
         health.notChecked().forEach(text -> LOG.info("Swarm: {}", text));
         String verdict = health.notChecked().isEmpty()
-                ? "are healthy as far as tasks and ports show"
-                : "were checked only in part";
+                ? "passed the task and port checks"
+                : "could only be partially checked";
         Timestamp nodesChangedAt =
                 world.transientState().stableSince().readyNodes().unchangedSince();
         LOG.info(
-                "Swarm: the services {}, {} s after the last change of the nodes",
+                "Swarm: the services {}, {} s after the last node change",
                 verdict,
                 world.now().since(nodesChangedAt).toSeconds());
     }

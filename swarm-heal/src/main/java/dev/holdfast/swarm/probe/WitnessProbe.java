@@ -85,7 +85,7 @@ public interface WitnessProbe {
             // connected to the other managers' network.
             String detail = result.detail() + ", but not over the interface of "
                     + swarmAddress.get().getHostAddress()
-                    + ", which the Swarm uses: name a host there with holdfast set witnesses";
+                    + ", which the Swarm uses; choose a witness on that network with holdfast set witnesses";
             return new ProbeResult(witness, Outcome.ELSEWHERE, detail);
         }
 
@@ -130,7 +130,7 @@ public interface WitnessProbe {
                     .answers()) {
                 return new ProbeResult(witness, Outcome.ANSWERED, endpoint + " accepted a connection");
             }
-            return new ProbeResult(witness, Outcome.SILENT, endpoint + " accepts no connection");
+            return new ProbeResult(witness, Outcome.SILENT, endpoint + " did not accept a connection");
         }
 
         private boolean isLocal(InetAddress address) {
@@ -153,14 +153,14 @@ public interface WitnessProbe {
         private ProbeResult probeHost(Witness witness, InetAddress address) {
             String name = address.getHostAddress();
             if (neighbourProbe.test(address, TIMEOUT)) {
-                return new ProbeResult(witness, Outcome.ANSWERED, name + " answered ARP");
+                return new ProbeResult(witness, Outcome.ANSWERED, name + " responded to ARP");
             }
             try {
                 return address.isReachable((int) TIMEOUT.toMillis())
-                        ? new ProbeResult(witness, Outcome.ANSWERED, name + " answered ICMP")
-                        : new ProbeResult(witness, Outcome.SILENT, name + " does not answer");
+                        ? new ProbeResult(witness, Outcome.ANSWERED, name + " responded to ICMP")
+                        : new ProbeResult(witness, Outcome.SILENT, name + " did not respond");
             } catch (IOException e) {
-                return new ProbeResult(witness, Outcome.SILENT, name + " cannot be asked: " + e.getMessage());
+                return new ProbeResult(witness, Outcome.SILENT, name + " cannot be probed: " + e.getMessage());
             }
         }
 

@@ -41,7 +41,7 @@ public sealed interface JoinAccess {
                         .isEmpty()) {
             return Optional.of(new Plan.Refuse(
                     Reason.MANAGERS_UNREACHABLE,
-                    "is the interface of " + query.formerNode().address().orElse("this node") + " down?"));
+                    "check whether the network interface of " + query.formerNode().address().orElse("this node") + " is down"));
         }
         return switch (request(environment, query.formerNode(), query.agents())) {
             case Denied(Plan plan) -> Optional.of(plan);
@@ -81,7 +81,7 @@ public sealed interface JoinAccess {
         }
         if (!tokens.isAuthentic(formerNode.id(), admitted)) {
             // The agent has signed with other tokens than the saved ones.
-            return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
+            return denied(Reason.JOIN_TOKEN_ROTATED, "reported by " + agent);
         }
         Secret token = tokens.forRole(admitted.asManager() && formerNode.manager());
         return verifyManagers(environment, formerNode, ca.get(), agent, new Granted(token, admitted.managers()));
@@ -90,7 +90,7 @@ public sealed interface JoinAccess {
     private static JoinAccess toDenial(HealEnvironment environment, String agent, PeerReply reply) {
         if (reply instanceof PeerReply.Refused(String reason, Optional<String> detail)) {
             if (reason.equals(Reason.JOIN_TOKEN_ROTATED.label())) {
-                return denied(Reason.JOIN_TOKEN_ROTATED, "as " + agent + " says");
+                return denied(Reason.JOIN_TOKEN_ROTATED, "reported by " + agent);
             }
             if (reason.equals(Reason.CHANGE_IN_PROGRESS.label())) {
                 // This refusal is temporary, so the request may be repeated without a backoff.
@@ -115,7 +115,7 @@ public sealed interface JoinAccess {
             return denied(Reason.MANAGERS_UNREACHABLE, managers.toString());
         }
         if (verified.isEmpty()) {
-            return denied(Reason.CA_MISMATCH, "as " + agent + " says");
+            return denied(Reason.CA_MISMATCH, "reported by " + agent);
         }
         return new Granted(offer.token(), verified);
     }

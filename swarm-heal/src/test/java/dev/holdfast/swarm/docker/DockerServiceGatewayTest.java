@@ -227,7 +227,7 @@ class DockerServiceGatewayTest {
         assertThat(StandaloneContainers.findUnboundServices(network, Set.of("web", "cache")))
                 .map(CheckResult::text)
                 .containsExactly(
-                        "the name db leads to no task on network shop",
-                        "the name cache leads to no task on network shop");
+                        "the name db does not resolve to any task on network shop",
+                        "the name cache does not resolve to any task on network shop");
     }
 }

@@ -249,7 +249,7 @@ class DockerSwarmGatewayTest {
                         /* dataPathPort= */ 4790,
                         /* trustRoot= */ Optional.empty(),
                         /* forceRotate= */ 2))));
-        assertThat(reply).isEqualTo(new ApiReply.Ok<>("Docker answered 200, node m1"));
+        assertThat(reply).isEqualTo(new ApiReply.Ok<>("Docker returned 200, node m1"));
         assertThat(docker.requests())
                 .containsExactly(
                         "POST /swarm/init {\"ListenAddr\":\"0.0.0.0:4377\",\"AdvertiseAddr\":\"10.0.0.1:4377\","

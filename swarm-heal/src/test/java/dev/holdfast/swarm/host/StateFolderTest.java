@@ -65,7 +65,7 @@ class StateFolderTest {
             try {
                 assertThat(folder.load(FILE, PersistentState.class)).contains(written);
             } catch (IOException e) {
-                assertThat(e).hasMessage("memory.json is damaged: the checksum is wrong");
+                assertThat(e).hasMessage("memory.json is corrupt: checksum mismatch");
                 rejected++;
             }
         }

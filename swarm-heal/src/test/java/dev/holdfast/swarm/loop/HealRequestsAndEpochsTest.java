@@ -102,7 +102,7 @@ class HealRequestsAndEpochsTest {
         // Each round of probes checks m2 and then the witness, so m2 is unreachable from the second round on.
         fixture.onWitnessProbe = fixture.reachableEndpoints::clear;
         assertThat(healNow().plan().reason()).isEqualTo(Reason.QUORUM_STILL_POSSIBLE);
-        assertThat(journalLines().toString()).contains("not carried out");
+        assertThat(journalLines().toString()).contains("was not started");
         // The refused request must not take effect later, although m2 is now down.
         assertThat(fixture.master(false).runSeconds(100).forceRequests).isEmpty();
     }

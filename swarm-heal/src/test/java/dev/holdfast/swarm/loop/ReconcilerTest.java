@@ -492,7 +492,7 @@ class ReconcilerTest {
                 "inspectDaemon", _ -> new ApiReply.Ok<>(new DaemonInfo(Optional.of("first"), Optional.empty())));
 
         fixture.loseLeader().runSeconds(150).restart().runSeconds(10);
-        assertThat(journalText()).containsOnlyOnce("quorum healed").contains("cannot-restart");
+        assertThat(journalText()).containsOnlyOnce("quorum recovered").contains("cannot-restart");
     }
 
     /** Two runs of a query overlap when the executor's final check repeats a query that a round has started. */
