@@ -291,7 +291,7 @@ public final class Agent {
     private synchronized void open(LoadedConfig loaded) throws IOException {
         lockStateDir(config);
         LOG.info(
-                "holdfast {} starts on {}, instances: {}",
+                "Starting holdfast {} on {}, instances: {}",
                 HoldfastVersion.current(),
                 config.node(),
                 config.vrrp().instances().size());
@@ -361,7 +361,7 @@ public final class Agent {
         peers.apply(newConfig);
         if (!newConfig.peers().isEnabled()) {
             LOG.info(
-                    "{}. To change that: {}",
+                    "{}. To set up a cluster, run: {}",
                     PeersStatus.NO_TOKEN_WARNING,
                     PeersStatus.HOW_TO_JOIN.replace("\n", "; "));
         }
@@ -474,7 +474,8 @@ public final class Agent {
         logWarnings(e.warnings());
         List<String> faults = e.faults().stream().map(ConfigFault::message).toList();
         faults.forEach(fault -> LOG.error(LogRateLimiter.ALWAYS, "{}", fault));
-        LOG.error("The new configuration is wrong, faults: {}; everything stays as it was", faults.size());
+        LOG.error("Reload failed: the new configuration is invalid (errors: {}); keeping the previous"
+                + " configuration", faults.size());
         return new ReloadResult(faults, e.warnings());
     }
 
@@ -490,7 +491,8 @@ public final class Agent {
         reloadsRefused.incrementAndGet();
         configStatus = new AgentStatus.Configuration(
                 configStatus.file(), configStatus.warnings(), Optional.of(configStatus.file()));
-        LOG.error("The new configuration can't be applied: {}: everything stays as it was", message);
+        LOG.error("Reload failed: the new configuration cannot be applied: {}; keeping the previous"
+                + " configuration", message);
         return new ReloadResult(List.of(message), List.of());
     }
 
@@ -539,7 +541,7 @@ public final class Agent {
         try {
             await(engine.leave(HANDOVER_TIMEOUT), HANDOVER_TIMEOUT.plus(ENGINE_TIMEOUT));
         } catch (EngineException e) {
-            LOG.error("The engine did not stop cleanly: {}", e.getMessage());
+            LOG.error("The VRRP engine did not stop cleanly: {}", e.getMessage());
         }
         running = false;
     }
@@ -554,7 +556,7 @@ public final class Agent {
 
     /** Makes a running {@link #stop} release the addresses at once, even if no host takes over. */
     public void skipHandOver() {
-        LOG.info("Not waiting for a successor any longer");
+        LOG.info("Stopping without waiting for another host to take over");
         CompletableFuture<Void> _ = engine.stop();
     }
 
@@ -761,7 +763,7 @@ public final class Agent {
         try {
             lock.close();
         } catch (IOException e) {
-            LOG.warn("The lock of a folder can't be closed: {}", e.getMessage());
+            LOG.warn("Failed to release a directory lock: {}", e.getMessage());
         }
     }
 }

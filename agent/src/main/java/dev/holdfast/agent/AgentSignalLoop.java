@@ -91,7 +91,7 @@ final class AgentSignalLoop {
                     agent.skipHandOver();
                 }
             }
-            LOG.error("The agent did not stop within {} s: exiting now", STOP_TIMEOUT.toSeconds());
+            LOG.error("The agent did not stop within {} s; exiting now", STOP_TIMEOUT.toSeconds());
             Runtime.getRuntime().halt(1);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -109,12 +109,12 @@ final class VrrpEventDispatcher implements EngineListener {
 
     private List<String> describeFailingTrackers(String instance, TransitionReason reason) {
         if (ServiceRouters.isServiceRouter(instance) && reason == TransitionReason.TRACKER_FAILED) {
-            return List.of("its service is not ready there");
+            return List.of("the service is not ready on that host");
         }
         return trackers.effectsOn(instance).stream()
                 .filter(VrrpEventDispatcher::isFailing)
                 .map(TrackerEffect::tracker)
-                .map(tracker -> "the check " + tracker.name() + " fails" + TextFormat.parenthesized(tracker.detail()))
+                .map(tracker -> "the check " + tracker.name() + " is failing" + TextFormat.parenthesized(tracker.detail()))
                 .toList();
     }
 
@@ -131,7 +131,7 @@ final class VrrpEventDispatcher implements EngineListener {
 
     @Override
     public void rivalGone(InstanceSpec instance) {
-        LOG.info("({}) the other MASTER has given way", instance.name());
+        LOG.info("({}) The other MASTER has stepped down", instance.name());
         onRivalGone.accept(new NotifyEvent(instance.name(), NotifyEvent.State.MASTER, priority(instance)));
     }
 
@@ -145,17 +145,17 @@ final class VrrpEventDispatcher implements EngineListener {
     @Override
     public void rejected(String instance, RejectReason reason, String detail) {
         LOG.warn(
-                "({}) refused an advertisement: {}{}", instance, reason.label(), detail.isEmpty() ? "" : ": " + detail);
+                "({}) Rejected an advertisement: {}{}", instance, reason.label(), detail.isEmpty() ? "" : ": " + detail);
     }
 
     @Override
     public void vipConflict(InstanceSpec instance, VipConflict conflict) {
-        LOG.warn("({}) vip conflict: {} while this host is MASTER; {}", instance.name(), conflict, VipConflict.ADVICE);
+        LOG.warn("({}) VIP conflict: {} while this host is MASTER; {}", instance.name(), conflict, VipConflict.ADVICE);
     }
 
     @Override
     public void vipConflictEnded(InstanceSpec instance, VipConflict conflict) {
-        LOG.info("({}) vip conflict is over: {} no longer", instance.name(), conflict);
+        LOG.info("({}) VIP conflict resolved: {} is no longer in use by {}", instance.name(), conflict.address(), conflict.mac());
     }
 
     @Override

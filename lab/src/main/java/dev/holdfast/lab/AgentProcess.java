@@ -178,7 +178,7 @@ public final class AgentProcess implements AutoCloseable {
                 () -> process.linesFrom(printed).stream()
                         .map(LabProcess.Line::text)
                         .anyMatch(line -> line.contains("Configuration reloaded")
-                                || line.contains("everything stays as it was")));
+                                || line.contains("keeping the previous configuration")));
     }
 
     /** Runs a command of the same program against this agent. */

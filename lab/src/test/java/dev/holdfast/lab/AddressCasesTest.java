@@ -188,8 +188,8 @@ class AddressCasesTest {
 
         assertThat(agent.tryCommand("address", "allow", "10.78.0.53").err().strip())
                 .endsWith(
-                        "other-network: 10.78.0.53 is not a host address in the network of a configured virtual address."
-                                + " For another network, add an instance to the configuration of each host,"
+                        "other-network: 10.78.0.53 is not a host address in the subnet of any configured VIP. To use"
+                                + " another subnet, add an instance to the configuration of each host,"
                                 + " and run sudo holdfast reload: " + line);
 
         Files.writeString(

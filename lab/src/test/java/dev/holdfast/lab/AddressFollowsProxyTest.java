@@ -85,7 +85,7 @@ class AddressFollowsProxyTest {
         Await.until(
                 "the penalty to end",
                 SOON,
-                () -> !agents.getFirst().status().toString().contains("another host serves better"));
+                () -> !agents.getFirst().status().toString().contains("another host is better able to serve the VIP"));
         edge.relaunch(lab);
         agent.restart();
         agent.process().awaitLine("Peers: listening", SOON);

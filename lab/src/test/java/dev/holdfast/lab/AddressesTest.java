@@ -75,8 +75,8 @@ class AddressesTest {
             int said = rival == routers.first() ? firstSaid : secondSaid;
             String advice = " is also in use by " + mac
                     + " while this host is MASTER; check for a firewall that drops IP protocol 112 \\(VRRP\\)";
-            awaitLogged(rival, said, "WARN +\\(VI_4\\) vip conflict: 10\\.77\\.0\\.100" + advice);
-            awaitLogged(rival, said, "WARN +\\(VI_6\\) vip conflict: fd00:77::100" + advice);
+            awaitLogged(rival, said, "WARN +\\(VI_4\\) VIP conflict: 10\\.77\\.0\\.100" + advice);
+            awaitLogged(rival, said, "WARN +\\(VI_6\\) VIP conflict: fd00:77::100" + advice);
             // The agent caches its pages for up to half a second.
             Await.untilEqual(
                     "the conflicts in the status", LIMIT, () -> conflicts(rival).size(), 2);
@@ -95,9 +95,9 @@ class AddressesTest {
         Instant restored = Instant.now();
         both.forEach(rival -> Firewall.open(rival.host()));
         routers.assertStableSince(restored);
-        awaitLogged(routers.second(), secondSaid, "\\(VI_4\\) vip conflict is over");
-        awaitLogged(routers.first(), firstSaid, "\\(VI_4\\) vip conflict is over");
-        awaitLogged(routers.first(), firstSaid, "\\(VI_6\\) vip conflict is over");
+        awaitLogged(routers.second(), secondSaid, "\\(VI_4\\) VIP conflict resolved");
+        awaitLogged(routers.first(), firstSaid, "\\(VI_4\\) VIP conflict resolved");
+        awaitLogged(routers.first(), firstSaid, "\\(VI_6\\) VIP conflict resolved");
         for (Rival rival : both) {
             Await.untilEqual("the conflicts in the status", LIMIT, () -> conflicts(rival), List.of());
             Await.untilEqual(

@@ -239,7 +239,7 @@ class DebianPackageTest {
         Await.until(
                 "the agent to refuse it too",
                 SOON,
-                () -> journal(debian, "err").contains("everything stays as it was"));
+                () -> journal(debian, "err").contains("keeping the previous configuration"));
         assertThat(a.holds(Router.VIP)).isTrue();
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 100).holdfast(a));
         systemctl(debian, "reload");

@@ -281,9 +281,9 @@ enum Fault {
             try (IdleClients clients = IdleClients.of(agent, 60)) {
                 Instant restored = unplugAndPlug(routers);
                 routers.awaitHolders(Set.of(routers.first()));
-                awaitLogged(routers.first(), said, "HTTP closes 0\\.0\\.0\\.0:9651.*too many open files");
+                awaitLogged(routers.first(), said, "HTTP: closing 0\\.0\\.0\\.0:9651.*too many open files");
                 Await.until("a client to be cut off", Await.LIMIT, clients::areCutOff);
-                awaitLogged(routers.first(), said, "HTTP listens on");
+                awaitLogged(routers.first(), said, "HTTP: listening on");
                 return restored;
             } finally {
                 Descriptors.restore(agent);
@@ -359,7 +359,7 @@ enum Fault {
     }
 
     private static String conflictWith(Rival other) {
-        return "\\(VI_4\\) vip conflict: 10\\.77\\.0\\.100 is also in use by "
+        return "\\(VI_4\\) VIP conflict: 10\\.77\\.0\\.100 is also in use by "
                 + other.host().mac() + " .*protocol 112";
     }
 }

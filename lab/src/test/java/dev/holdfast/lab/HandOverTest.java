@@ -95,7 +95,7 @@ class HandOverTest {
                         () -> master.vrrpState(Router.INSTANCE).equals("BACKUP"));
                 assertThat(master.log())
                         .contains("(VI_1) Entering BACKUP STATE: handed over on request")
-                        .doesNotContain("vip conflict");
+                        .doesNotContain("VIP conflict");
             }
         }
     }
@@ -148,7 +148,7 @@ class HandOverTest {
         master.process().signal("TERM");
 
         assertThat(master.process().awaitExit(LIMIT)).isZero();
-        assertThat(master.log()).contains("Not waiting for a successor any longer");
+        assertThat(master.log()).contains("Stopping without waiting for another host to take over");
         assertThat(a.holds(Router.VIP)).isFalse();
     }
 

@@ -381,7 +381,7 @@ class JoinTest {
         AgentProcess c = joined(third, b.host().address(), token);
         awaitCluster(a, b, c);
         assertAlwaysBackup(b, c);
-        assertThat(a.tryCommand("forget", "c").err()).contains("host-runs");
+        assertThat(a.tryCommand("forget", "c").err()).contains("host-running");
         assertThat(join(lab.host("d"), Router.VIP + " --node b", token).err()).contains("name-taken");
 
         c.terminate();

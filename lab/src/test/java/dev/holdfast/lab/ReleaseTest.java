@@ -224,7 +224,7 @@ class ReleaseTest {
                 .contains("unpacking of archive failed");
 
         lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
-        assertThat(on(host, "journalctl --unit holdfast")).containsSubsequence("Gone", " starts on a");
+        assertThat(on(host, "journalctl --unit holdfast")).containsSubsequence("Gone", "Starting holdfast ");
     }
 
     @Test

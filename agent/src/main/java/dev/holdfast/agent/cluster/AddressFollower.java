@@ -207,8 +207,8 @@ public final class AddressFollower {
     private static void logFitnessChange(String instance, Optional<Assessment> previous, Assessment current) {
         boolean wasOutdone = previous.isPresent() && previous.get().fitness() == Fitness.OUTDONE;
         if (wasOutdone || current.fitness() == Fitness.OUTDONE) {
-            String change = current.fitness() == Fitness.FIT ? "is back in line" : "gives way";
-            LOG.info("({}) this host {}: {}", instance, change, current.explanation());
+            String change = current.fitness() == Fitness.FIT ? "is eligible for the VIP again" : "yields the VIP";
+            LOG.info("({}) This host {}: {}", instance, change, current.explanation());
         }
     }
 
@@ -243,7 +243,7 @@ public final class AddressFollower {
         return switch (fitness) {
             case FIT -> new EffectivePriority(spec.priority(), List.of());
             case OUTDONE -> new EffectivePriority(LOWEST_PRIORITY, List.of());
-            case UNPROVEN, UNFIT -> new EffectivePriority(spec.priority(), List.of("no container is ready here"));
+            case UNPROVEN, UNFIT -> new EffectivePriority(spec.priority(), List.of("no container is ready on this host"));
         };
     }
 

@@ -68,7 +68,7 @@ public final class ClusterSettings {
                 .map(initial -> "The policy in effect is " + effective + ", not this host's initial policy "
                         + initial.label() + " (swarm.heal.initial-policy or HOLDFAST_POLICY). "
                         + (settings.local().overridden().contains(SettingKey.POLICY)
-                                ? "This host's file overrides it with swarm.heal.policy."
+                                ? "This host's configuration file overrides it with swarm.heal.policy."
                                 : HostCommands.adapt("To change it on all hosts, run: sudo holdfast set policy "
                                         + initial.label())));
     }
@@ -94,8 +94,8 @@ public final class ClusterSettings {
         SettingKey key = request.key();
         if (!config.peers().isEnabled()) {
             throw new ControlException(
-                    "no-token: this host shares nothing with others yet. Run sudo holdfast token first, or set holdfast."
-                            + key.path() + " in its file");
+                    "no-token: this host is not part of a cluster yet. Run sudo holdfast token first, or set holdfast."
+                            + key.path() + " in its configuration file");
         }
         String value;
         try {
@@ -107,7 +107,7 @@ public final class ClusterSettings {
         }
         if (value.length() > EffectiveSettings.MAX_LENGTH) {
             throw new ControlException(
-                    "invalid-value: it has more than " + EffectiveSettings.MAX_LENGTH + " characters");
+                    "invalid-value: the value is longer than " + EffectiveSettings.MAX_LENGTH + " characters");
         }
         membership.set(key, value);
         refresh();

@@ -161,7 +161,7 @@ public final class ClusterVrrpBridge implements LocalMember {
             interfaces = new PermanentAddresses(config, list).scanInterfaces();
             addressFollower.setInterfaces(interfaces);
         } catch (EngineException | IllegalArgumentException e) {
-            LOG.warn("Peers: the adverts can't follow the list of members: {}", e.getMessage());
+            LOG.warn("Peers: failed to apply the member list to VRRP: {}", e.getMessage());
         }
         return describeHost(list, interfaces);
     }

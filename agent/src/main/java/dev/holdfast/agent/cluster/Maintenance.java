@@ -103,7 +103,7 @@ public final class Maintenance {
                 StateFolder.in(stateDir).delete(MARKER_FILE);
             }
         } catch (IOException e) {
-            LOG.warn("Cannot save the maintenance mode in {}: {}", stateDir, StateFolder.describeError(e));
+            LOG.warn("Cannot save the maintenance mode setting in {}: {}", stateDir, StateFolder.describeError(e));
         }
         return Files.exists(stateDir.resolve(MARKER_FILE)) == enabled;
     }
@@ -116,7 +116,8 @@ public final class Maintenance {
         if (!servedOnlyHere.isEmpty() && !force) {
             throw new ControlException(
                     "no-failover-target: only this host runs the service at " + TextFormat.joinWithAnd(servedOnlyHere)
-                            + ", so it stays in service. Drain its node first, if that service may move. With --force, clients get no answer there");
+                            + ", so maintenance mode was not enabled. Drain this node first if the service can run"
+                            + " elsewhere, or use --force, which makes the VIP unreachable");
         }
         List<String> stillMaster = engine.handOver(Optional.empty()).join().stream()
                 .filter(result -> result.state() == VrrpState.MASTER)
@@ -125,14 +126,15 @@ public final class Maintenance {
         if (!stillMaster.isEmpty() && !force) {
             throw new ControlException(
                     "no-failover-target: no other host took over " + TextFormat.joinWithAnd(stillMaster)
-                            + ", so this host stays in service. With --force, clients get no answer there");
+                            + ", so maintenance mode was not enabled. Use --force to enable it anyway, which makes"
+                            + " the VIP unreachable");
         }
         peers.announceHandOver();
     }
 
     private void apply(boolean enabled) {
         on = enabled;
-        LOG.info("Maintenance is {}", enabled ? "on" : "off");
+        LOG.info("Maintenance mode is {}", enabled ? "on" : "off");
         host.setMaintenance(enabled);
     }
 }

@@ -153,7 +153,8 @@ public final class PeerChannelWiring implements AutoCloseable {
     public Membership membership() throws ControlException {
         if (messenger.isDisabled()) {
             throw new ControlException(
-                    "no-token: this host shares nothing with others yet; run holdfast token on one host, and holdfast join on the others");
+                    "no-token: this host is not part of a cluster yet; run holdfast token on one host, and holdfast"
+                            + " join on the others");
         }
         return membership;
     }

@@ -86,7 +86,7 @@ public final class ConfigWatcher {
         } catch (ConfigException e) {
             if (wasValid) {
                 LOG.warn(
-                        "The configuration on disk is wrong, so the next start would fail: {}",
+                        "The configuration file on disk is invalid, so the agent would fail to restart: {}",
                         e.faults().getFirst().message());
             }
         }

@@ -561,7 +561,7 @@ class ReconcilerTest {
     void forcesOnlyOnOperatorRequestIfDataWatchdogExitsBeforeItIsArmed() {
         deployDatabase();
         HostGateway.Watchdog exitedWatchdog = _ -> {
-            throw new IllegalStateException("the watchdog has ended");
+            throw new IllegalStateException("the watchdog has exited");
         };
         fixture.stubs.put("startDataWatchdog", _ -> exitedWatchdog);
 

@@ -19,6 +19,6 @@ public final class NoPeers implements Peers {
 
     @Override
     public PeerReply ask(String agent, PeerRequest request, Duration timeout) {
-        return new PeerReply.NoAnswer("the channel between the agents is not open");
+        return new PeerReply.NoAnswer("the peer channel is not open");
     }
 }

@@ -36,7 +36,7 @@ class WitnessProbeTest {
                 .isEqualTo(new Witness.ProbeResult(
                         new Witness.Host(SwarmFixtures.ip("10.0.0.2")),
                         Witness.Outcome.ANSWERED,
-                        "10.0.0.2 answered ARP",
+                        "10.0.0.2 responded to ARP",
                         Optional.of(SwarmFixtures.ip("10.0.0.2"))));
     }
 

@@ -108,7 +108,7 @@ public final class HttpApi implements AutoCloseable {
             } else if (!hasSpareDescriptors.getAsBoolean()) {
                 stopServing();
                 outageLogged = true;
-                LOG.warn("HTTP closes {} and its connections and will try again: {}", addressText(), TOO_MANY_FILES);
+                LOG.warn("HTTP: closing {} and its connections, and will retry: {}", addressText(), TOO_MANY_FILES);
             }
             try {
                 Thread.sleep(retryInterval);
@@ -132,10 +132,10 @@ public final class HttpApi implements AutoCloseable {
         try {
             server = listen();
             outageLogged = false;
-            LOG.info("HTTP listens on {}", addressText());
+            LOG.info("HTTP: listening on {}", addressText());
         } catch (IOException e) {
             if (!outageLogged) {
-                LOG.warn("HTTP can't listen on {}, will try again: {}", addressText(), e.getMessage());
+                LOG.warn("HTTP: cannot listen on {}, and will retry: {}", addressText(), e.getMessage());
                 outageLogged = true;
             }
         }

@@ -94,7 +94,8 @@ final class DataWatchdogProcess implements HostGateway.Watchdog {
             do {
                 read = process.getInputStream().read();
                 if (read < 0) {
-                    throw new IOException("it ended, or was not ready within a minute; is the memory full?");
+                    throw new IOException("the watchdog exited or was not ready within a minute; check whether the"
+                            + " host is out of memory");
                 }
             } while (read != READY_BYTE);
         } finally {
@@ -107,7 +108,7 @@ final class DataWatchdogProcess implements HostGateway.Watchdog {
         try (OutputStream input = process.getOutputStream()) {
             input.write(StateFolder.JSON.writeValueAsBytes(pins));
         } catch (IOException e) {
-            throw new UncheckedIOException("the watchdog has ended", e);
+            throw new UncheckedIOException("the watchdog has exited", e);
         }
         armed = true;
     }

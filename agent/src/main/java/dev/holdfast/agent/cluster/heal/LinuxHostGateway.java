@@ -116,7 +116,7 @@ public final class LinuxHostGateway implements HostGateway {
                     + TcpConnections.resetStalledTo(new InetSocketAddress(manager.host(), manager.port())));
         } catch (SystemCallException e) {
             return new ApiReply.Failed<>(
-                    ConnectionFault.NO_ANSWER, e.getMessage() + "; TCP tries again within two minutes");
+                    ConnectionFault.NO_ANSWER, e.getMessage() + "; TCP will retry within two minutes");
         }
     }
 

@@ -155,7 +155,7 @@ public final class SwarmSupervisor implements AutoCloseable {
 
     /** Returns the healing loop for a command that cannot do without it. */
     public Reconciler requireHealer() throws ControlException {
-        return healer().orElseThrow(() -> new ControlException("the Swarm is not watched (swarm.enabled is false)"));
+        return healer().orElseThrow(() -> new ControlException("Swarm monitoring is disabled (swarm.enabled is false)"));
     }
 
     /**
@@ -183,7 +183,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     public PeerReply answer(String from, PeerRequest request) {
         Running current = running;
         if (current == null) {
-            return PeerReply.refused(Reason.DISABLED, Optional.of("the Swarm is not watched"));
+            return PeerReply.refused(Reason.DISABLED, Optional.of("Swarm monitoring is disabled"));
         }
         return current.healer().reconciler().handlePeerRequest(from, request);
     }

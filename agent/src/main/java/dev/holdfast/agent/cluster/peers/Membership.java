@@ -146,7 +146,7 @@ public final class Membership {
     synchronized void open(List<ClusterSecret> secrets) {
         MemberList kept = loadFor(secrets);
         if (!kept.equals(list)) {
-            LOG.warn("Peers: the token is new, so the members and the cluster's settings start anew");
+            LOG.warn("Peers: the cluster token has changed, so the member list and the cluster settings were reset");
             writerTokenIds = Set.of();
         }
         list = kept;
@@ -174,7 +174,7 @@ public final class Membership {
         writerTokenIds = acceptedTokenIds;
         fileUpToDate = false;
         store(list().resetTo(verifiedMembers, System.currentTimeMillis()));
-        LOG.warn("Peers: the old token is gone, so the members start anew: {}", new TreeSet<>(verifiedMembers));
+        LOG.warn("Peers: the old cluster token was removed, so the member list was reset to: {}", new TreeSet<>(verifiedMembers));
         return true;
     }
 
@@ -246,7 +246,7 @@ public final class Membership {
                 .withAbsence(host.name(), absentFromNow(/* justJoined= */ !hasRun)));
         return list().hasMember(host.name())
                 ? new PeerReply.Done("")
-                : new PeerReply.Refused(PeerRefusal.TOO_MANY.label(), "the list of members is full");
+                : new PeerReply.Refused(PeerRefusal.TOO_MANY.label(), "the member list is full");
     }
 
     /** Records an agent's goodbye, so that agents which start during its absence know of it too. */
@@ -279,7 +279,7 @@ public final class Membership {
         MemberList withHost = withEntryIfNeverJoined(host, address, configuredNames);
         String name = requireEntry(withHost, host, address).name();
         if (runningAgents().contains(name)) {
-            throw new ControlException("host-runs: stop Holdfast on " + name + " first, and forget it on another host");
+            throw new ControlException("host-running: Holdfast is still running on " + name + ". Stop it first, and then run holdfast forget on another host");
         }
         store(withHost.forget(name));
         requireChanged(!list().hasMember(name));
@@ -310,7 +310,7 @@ public final class Membership {
                         || (address.isPresent() && entry.details().hasAddress(address.get())))
                 .max(Comparator.comparing(Member::isMember))
                 .orElseThrow(() -> new ControlException(
-                        "unknown-host: " + host + " is not a member. If it is a node of the Swarm: docker node rm"));
+                        "unknown-host: " + host + " is not a cluster member. To remove a Swarm node, use docker node rm"));
     }
 
     private boolean isRouterOrSeed(InetAddress address) {
@@ -336,7 +336,8 @@ public final class Membership {
         if (!nonMembers.isEmpty()) {
             throw new ControlException(
                     "not-joined: " + String.join(", ", nonMembers)
-                            + " takes part in VRRP and is no member. Run holdfast join there, or holdfast forget here if it is gone");
+                            + " takes part in VRRP but is not a cluster member. Run holdfast join on that host, or"
+                            + " run holdfast forget here if it no longer exists");
         }
         List<String> unreachable = list().members().stream()
                 .map(Member::name)
@@ -344,7 +345,8 @@ public final class Membership {
                 .toList();
         if (!unreachable.isEmpty()) {
             throw new ControlException("host-unreachable: " + String.join(", ", unreachable)
-                    + " does not answer. Start Holdfast there, or run holdfast forget here if it is gone");
+                    + " is unreachable. Start Holdfast on that host, or run holdfast forget here if it no"
+                    + " longer exists");
         }
         store(list().advanceSigningTo(MemberList.Signing.STARTED));
     }
@@ -353,7 +355,7 @@ public final class Membership {
     public synchronized void allow(InetAddress address, int routerId) throws ControlException {
         store(list().allow(address, routerId));
         if (!list().allows(address)) {
-            throw new ControlException("too-many: the list of addresses is full");
+            throw new ControlException("too-many: the list of allowed service VIPs is full");
         }
     }
 
@@ -361,7 +363,7 @@ public final class Membership {
     public synchronized void disallow(InetAddress address) throws ControlException {
         if (!list().allows(address)) {
             throw new ControlException("unknown-address: " + address.getHostAddress()
-                    + " is not allowed; holdfast status lists those that are");
+                    + " is not an allowed service VIP; run holdfast status to list the allowed ones");
         }
         store(list().disallow(address));
         requireChanged(!list().allows(address));
@@ -392,7 +394,8 @@ public final class Membership {
     private static void requireChanged(boolean changed) throws ControlException {
         if (!changed) {
             throw new ControlException(
-                    "forged-entry: somebody with your token has made that entry unchangeable; change the token");
+                    "forged-entry: the entry cannot be changed, because someone who has your cluster token forged its"
+                            + " version number; rotate the token");
         }
     }
 
@@ -418,12 +421,12 @@ public final class Membership {
                     before.entry(entry.name()).map(Member::generation).orElse(0L);
             // The generation increases only when a host joins or is removed.
             if (entry.generation() > previousGeneration) {
-                LOG.info("Peers: {} {}", entry.name(), entry.isMember() ? "has joined" : "is forgotten");
+                LOG.info("Peers: {} {}", entry.name(), entry.isMember() ? "has joined" : "was removed from the cluster");
             }
         }
         if (next.signing() != before.signing()) {
             LOG.info(
-                    "Peers: signed adverts are {}",
+                    "Peers: signed advertisements are now {}",
                     next.signing() == MemberList.Signing.REQUIRED ? "required" : "sent");
         }
     }

@@ -158,7 +158,7 @@ public final class PeerCodec {
                     new InflaterInputStream(new ByteArrayInputStream(context.readValue(parser, byte[].class)))) {
                 String json = new String(bytes.readNBytes(MAX_DOCUMENT_BYTES), StandardCharsets.UTF_8);
                 if (bytes.read() >= 0) {
-                    throw new IOException("it takes more than " + (MAX_DOCUMENT_BYTES >> 10) + " KB");
+                    throw new IOException("the document is larger than " + (MAX_DOCUMENT_BYTES >> 10) + " KB");
                 }
                 return new PeerReply.Document(json);
             }
@@ -312,7 +312,7 @@ public final class PeerCodec {
         try {
             return component.getAccessor().invoke(value);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalArgumentException(component.getName() + " can't be read", e);
+            throw new IllegalArgumentException(component.getName() + " cannot be read", e);
         }
     }
 

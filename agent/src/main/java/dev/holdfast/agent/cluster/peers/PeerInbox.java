@@ -61,7 +61,7 @@ final class PeerInbox {
             reply = refuse(e.refusal(), String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
             LOG.error("Peers: a request from {} failed", from, e);
-            reply = new PeerReply.Refused("failed", "the request could not be carried out");
+            reply = new PeerReply.Refused("failed", "the request failed with an internal error");
         }
         // NoAnswer represents a local failure and has no wire format.
         if (reply instanceof PeerReply.NoAnswer(String detail)) {
@@ -70,7 +70,7 @@ final class PeerInbox {
         String encoded = PeerCodec.encode(reply);
         int bytes = encoded.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > PeerLimits.DEFAULT.maxFrameBytes()) {
-            return PeerCodec.encode(refuse(PeerRefusal.TOO_LARGE, "the answer has " + bytes + " bytes"));
+            return PeerCodec.encode(refuse(PeerRefusal.TOO_LARGE, "the response has " + bytes + " bytes"));
         }
         return encoded;
     }
@@ -79,7 +79,7 @@ final class PeerInbox {
         return switch (request) {
             case PeerRequest.Report(AgentReport report) -> {
                 if (!report.agent().equals(from)) {
-                    yield refuse(PeerRefusal.BAD_NAME, "a report for another agent");
+                    yield refuse(PeerRefusal.BAD_NAME, "the report names a different agent");
                 }
                 recordReport(report);
                 // The handler replies with this agent's own report.
@@ -126,7 +126,7 @@ final class PeerInbox {
         if (reply instanceof PeerReply.Report(AgentReport report)) {
             if (!report.agent().equals(agent)) {
                 counters.increment(PeerRefusal.BAD_NAME);
-                return new PeerReply.NoAnswer("it reported for another agent");
+                return new PeerReply.NoAnswer("the report names a different agent");
             }
             recordReport(report);
         }
@@ -164,7 +164,7 @@ final class PeerInbox {
                     host.sharedSettings().toHocon().lines().toList(), membership.list(), membership.runningAgents());
         } catch (ConfigException e) {
             return new PeerReply.Refused(
-                    FindingCode.CONFIGURATION_REJECTED.label(), "its file is invalid; run holdfast check there");
+                    FindingCode.CONFIGURATION_REJECTED.label(), "its configuration file is invalid; run holdfast check on that host");
         }
     }
 

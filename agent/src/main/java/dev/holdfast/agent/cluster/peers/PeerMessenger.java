@@ -148,7 +148,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 }
                 runRound(current);
             } catch (RuntimeException e) {
-                LOG.error("Peers: a round failed; trying again", e);
+                LOG.error("Peers: failed to update the peers; retrying", e);
             }
             try {
                 boolean wokenEarly = wakeUps.tryAcquire(REPORT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
@@ -186,7 +186,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             newChannel.start();
             openError = null;
         } catch (GeneralSecurityException e) {
-            openError = "the channel can't be opened: " + e.getMessage();
+            openError = "cannot open the peer channel: " + e.getMessage();
             LOG.error("Peers: {}", openError);
         }
     }
@@ -270,7 +270,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private PeerReply exchange(String agent, PeerRequest request, Duration timeout) {
         PeerChannel openChannel = channel;
         if (openChannel == null) {
-            return new PeerReply.NoAnswer("the channel between the agents is not open");
+            return new PeerReply.NoAnswer("the peer channel is not open");
         }
         return switch (openChannel.request(agent, PeerCodec.encode(request), timeout)) {
             case ChannelResponse.Failure(PeerRefusal reason, Optional<String> detail) ->
@@ -315,7 +315,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         }
         return new PeersStatus(
                 /* enabled= */ true,
-                error.orElse("listening at " + listenAddress),
+                error.orElse("listening on " + listenAddress),
                 addresses.clusterSize(),
                 PeerStatusRows.of(states, addresses, reports.snapshot(), System.nanoTime()),
                 requestCounts.snapshot(),

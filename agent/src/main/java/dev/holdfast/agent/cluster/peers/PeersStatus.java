@@ -31,8 +31,9 @@ public record PeersStatus(
         boolean awaitsSigning) {
     /** Explains to the operator the limitations of an agent without a cluster token. */
     public static final String NO_TOKEN_WARNING =
-            "This agent has no token, so it talks to no other agent: it shows only this host,"
-                    + " heals a Swarm only as its last living manager, and can't tell a planned reboot from a loss";
+            "This agent has no cluster token, so it cannot communicate with other agents. It shows only this host,"
+                    + " recovers the quorum only if it is the last surviving manager, and cannot tell a planned"
+                    + " reboot from a failure";
 
     /** The commands that give an agent a cluster token. */
     public static final String HOW_TO_JOIN =
@@ -82,7 +83,7 @@ public record PeersStatus(
                     /* heardSecondsAgo= */ Optional.empty(),
                     /* master= */ false,
                     /* swarmState= */ Optional.empty(),
-                    Optional.of("never heard"));
+                    Optional.of("never seen"));
         }
 
         /** Returns the address without the port, and without the brackets of an IPv6 address. */

@@ -184,13 +184,13 @@ public record HostSurvey(
         if (!nic.carrier()) {
             throw new InitRefusedException(
                     InitRefusal.NO_LINK,
-                    "can't check whether another host has the address: " + nic.name()
+                    "cannot check whether the VIP is already in use: " + nic.name()
                             + " has no link; connect it first");
         }
         if (isPeerPortOpen(vip)) {
             throw new InitRefusedException(
                     InitRefusal.CLUSTER_RUNS,
-                    "Holdfast has " + vip + " on another host. To add this host: sudo holdfast join " + vip);
+                    "Holdfast already manages " + vip + " on another host. To add this host to that cluster, run: sudo holdfast join " + vip);
         }
         Set<ObservedAdvert> adverts = listenForAdverts(nic, vip.family(), LISTEN_TIME);
         boolean isAdvertised =
@@ -233,7 +233,7 @@ public record HostSurvey(
         } catch (EngineException e) {
             throw new InitRefusedException(
                     InitRefusal.CAN_NOT_LISTEN,
-                    "can't check whether another host has the address: " + e.getMessage() + "; run it with sudo");
+                    "cannot check whether the VIP is already in use: " + e.getMessage() + "; run it with sudo");
         }
     }
 

@@ -35,7 +35,7 @@ public final class ServiceAddressAllocator {
     public static int allocateRouterId(IpAddress address, HoldfastConfig config, MemberList list)
             throws ControlException, InterruptedException {
         if (!config.swarm().enabled()) {
-            throw new ControlException("docker-not-watched: labels are read only with swarm.enabled = true");
+            throw new ControlException("docker-not-watched: service VIPs require swarm.enabled = true");
         }
         for (AllowedAddress entry : list.allowedAddresses()) {
             if (IpAddress.parse(entry.address()).equals(address)) {
@@ -70,7 +70,7 @@ public final class ServiceAddressAllocator {
         // Start at the address's last byte, so that concurrent allocations on two hosts choose different ids.
         int lastByte = (int) (address.low() & 0xff);
         return RouterId.firstUnused(lastByte, usedIds)
-                .orElseThrow(() -> new ControlException("too-many: this network has no free virtual router id"));
+                .orElseThrow(() -> new ControlException("too-many: this network has no free virtual router ID"));
     }
 
     private static InterfaceInfo findInterface(IpAddress address, List<InstanceSpec> configured, HostSurvey survey)
@@ -81,7 +81,7 @@ public final class ServiceAddressAllocator {
                 .filter(nic -> nic.addresses().stream().anyMatch(local -> isHostAddressIn(local, address)))
                 .findFirst()
                 .orElseThrow(() -> new ControlException("other-network: " + address
-                        + " is not a host address in the network of a configured virtual address. For another network,"
+                        + " is not a host address in the subnet of any configured VIP. To use another subnet,"
                         + " add an instance to the configuration of each host, and run sudo holdfast reload:"
                         + " holdfast.vrrp.instances.VI_2 { interface = INTERFACE, virtual-router-id = FREE_ID,"
                         + " priority = AS_IN_VI_1, addresses = [\"" + address
@@ -121,7 +121,6 @@ public final class ServiceAddressAllocator {
     }
 
     private static ControlException inUse(IpAddress address) {
-        return new ControlException("address-in-use: a host or a router has " + address
-                + "; choose a free address outside the range of DHCP");
+        return new ControlException("address-in-use: another host or router already uses " + address + "; choose a free IP address outside the DHCP range");
     }
 }

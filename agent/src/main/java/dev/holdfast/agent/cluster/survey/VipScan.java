@@ -64,28 +64,29 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
             case HOLDFAST ->
                 throw new InitRefusedException(
                         InitRefusal.ADDRESS_IS_HERE,
-                        "Holdfast runs on this host and has " + vip + " now; see: sudo holdfast status");
+                        "Holdfast is already running on this host and owns " + vip + "; run sudo holdfast status for details");
             case KEEPALIVED ->
                 throw new InitRefusedException(
                         InitRefusal.ADDRESS_IS_HERE,
-                        "keepalived runs on this host and has " + vip
+                        "keepalived is running on this host and owns " + vip
                                 + (Files.exists(DefaultPaths.KEEPALIVED_CONF)
-                                        ? " now; to take over its configuration: sudo holdfast init, without --vip"
-                                        : " now. Stop it first, or take over its configuration. "
+                                        ? ". To import its configuration, run sudo holdfast init without --vip"
+                                        : ". Stop keepalived first, or import its configuration. "
                                                 + describeMissingKeepalivedConf()));
             case HOST ->
                 throw new InitRefusedException(
                         InitRefusal.ADDRESS_IS_HERE,
-                        "this host has " + vip
-                                + " already. If that is its own address, choose a free one. If keepalived holds it, stop keepalived first."
-                                + " If a killed keepalived has left it behind: sudo ip address flush to " + vip);
+                        "this host already has " + vip + ". If that is the host's own address, choose a free one. If"
+                                + " keepalived owns it, stop keepalived first. If it is left over from a keepalived"
+                                + " process that was killed, run: sudo ip address flush to " + vip);
             case NOTHING -> {}
         }
     }
 
     /** Tells how {@code init} gets the configuration of a keepalived that runs in a container. */
     public static String describeMissingKeepalivedConf() {
-        return "There is no " + DefaultPaths.KEEPALIVED_CONF + " here. If it is in a container, copy its folder out:"
+        return "There is no " + DefaultPaths.KEEPALIVED_CONF + " on this host. If keepalived runs in a container, copy its"
+                + " configuration directory to the host:"
                 + " sudo docker cp NAME:/etc/keepalived /etc/. Then run init without --vip"
                 + (OwnContainer.exists() ? ", and with -v /etc/keepalived:/etc/keepalived." : ".");
     }
@@ -109,35 +110,35 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
             Optional<Integer> requestedId,
             boolean unicast)
             throws InitRefusedException {
-        String messagePrefix = master.source() + " has " + vip + " now, ";
+        String messagePrefix = master.source() + " currently owns " + vip + " ";
         for (ObservedAdvert other : advertsForVip) {
             if (other.virtualRouterId() != master.virtualRouterId()
                     || !other.settings().equals(master.settings())) {
                 throw new InitRefusedException(
                         InitRefusal.SEVERAL_ROUTERS,
                         messagePrefix + "and " + other.source()
-                                + " advertises it too, with another virtual router id, version,"
-                                + " interval or password; give both the same first");
+                                + " also advertises it, with a different virtual router ID, version, interval or"
+                                + " password. Make these settings match on both hosts first");
             }
         }
         // Empty means that the authentication cannot be copied from the advert, not that there is none.
         if (master.settings().authentication().isEmpty()) {
             throw new InitRefusedException(
                     InitRefusal.ADVERTS_SIGNED,
-                    messagePrefix + "and signs its advertisements. If it runs Holdfast: sudo holdfast join " + vip
+                    messagePrefix + "and signs its advertisements. If that host runs Holdfast, run: sudo holdfast join " + vip
                             + ". Otherwise copy its configuration and its keys to this host");
         }
         if (requestedId.isPresent() && requestedId.get() != master.virtualRouterId()) {
             throw new InitRefusedException(
                     InitRefusal.OTHER_ID,
-                    messagePrefix + "with the virtual router id " + master.virtualRouterId() + "; with "
-                            + requestedId.get() + " both hosts would hold it");
+                    messagePrefix + "with virtual router ID " + master.virtualRouterId() + ". With ID " + requestedId.get() + ", both hosts would own the VIP");
         }
         if (unicast && !master.settings().unicast()) {
             throw new InitRefusedException(
                     InitRefusal.OTHER_TRANSPORT,
                     messagePrefix
-                            + "and advertises it by multicast; with unicast both hosts would hold it. Leave out --peers");
+                            + "and advertises it by multicast. With unicast, both hosts would own the VIP, so omit"
+                            + " --peers");
         }
     }
 

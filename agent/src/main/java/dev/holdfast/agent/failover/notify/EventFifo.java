@@ -74,7 +74,7 @@ final class EventFifo implements AutoCloseable {
             if (Thread.interrupted()) {
                 return;
             }
-            LOG.error("The notify FIFO {} can't be used: {}", path, e.toString());
+            LOG.error("Cannot use the notify FIFO {}: {}", path, e.toString());
             discardEvents(onDrop);
         }
     }

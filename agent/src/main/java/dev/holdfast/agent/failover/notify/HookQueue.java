@@ -86,7 +86,7 @@ final class HookQueue {
                 threads.remove(oldest);
                 oldest.interrupt();
                 counters.recordDrop(subject);
-                LOG.warn("({}) more than {} hooks are waiting or running: stopping the oldest", subject, capacity);
+                LOG.warn("({}) more than {} hooks are waiting or running; stopping the oldest", subject, capacity);
             }
             Progress previous = last;
             Progress progress = new Progress();
@@ -112,7 +112,7 @@ final class HookQueue {
             boolean previousEnded = previous.ended().await(startDeadline - System.nanoTime(), TimeUnit.NANOSECONDS);
             if (!previousEnded) {
                 LOG.info(
-                        "({}) hook {} for {} starts although the previous hook is still running",
+                        "({}) starting hook {} for {} although the previous hook is still running",
                         subject,
                         hook.command().program(),
                         event.state());
@@ -188,8 +188,8 @@ final class HookQueue {
             counters.forgetRemovedPrograms(subject, directory, programs);
             return programs;
         } catch (IOException | UncheckedIOException e) {
-            counters.recordFailure(subject, command, "each state failed: the directory can't be listed: " + e);
-            LOG.warn("({}) the hooks in {} can't be listed: {}", subject, directory, e.toString());
+            counters.recordFailure(subject, command, "all states failed: cannot list the directory: " + e);
+            LOG.warn("({}) cannot list the hooks in {}: {}", subject, directory, e.toString());
             return List.of();
         }
     }

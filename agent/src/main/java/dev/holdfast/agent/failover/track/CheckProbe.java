@@ -50,7 +50,7 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
         } catch (TimeoutException e) {
             worker.interrupt();
             onResult.accept(
-                    ProbeResult.of(false, "no answer within " + config.timeout().toMillis() + " ms"));
+                    ProbeResult.of(false, "no response within " + config.timeout().toMillis() + " ms"));
         } catch (ExecutionException e) {
             onResult.accept(ProbeResult.of(false, describe(Objects.requireNonNullElse(e.getCause(), e))));
         } catch (InterruptedException e) {
@@ -101,7 +101,7 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
         try {
             int status = http.getResponseCode();
             if (status < 0) {
-                throw new IOException("the answer is not HTTP");
+                throw new IOException("the response is not valid HTTP");
             }
             InputStream body =
                     status < HttpURLConnection.HTTP_BAD_REQUEST ? http.getInputStream() : http.getErrorStream();
@@ -123,7 +123,7 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
         for (int length = 0; length >= 0; length = body.read(buffer)) {
             total += length;
             if (total > MAX_BODY_BYTES) {
-                throw new IOException("the answer is larger than " + (MAX_BODY_BYTES >> 20) + " MB");
+                throw new IOException("the response is larger than " + (MAX_BODY_BYTES >> 20) + " MB");
             }
         }
     }

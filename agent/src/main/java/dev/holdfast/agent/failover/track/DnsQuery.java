@@ -52,7 +52,7 @@ final class DnsQuery {
             socket.receive(answer);
             int flags = message.getShort(FLAGS_OFFSET);
             if (answer.getLength() < HEADER_BYTES || message.getShort(0) != id || (flags & FLAG_RESPONSE) == 0) {
-                return ProbeResult.of(false, "the answer is not DNS");
+                return ProbeResult.of(false, "the response is not valid DNS");
             }
             int code = flags & RESPONSE_CODE_MASK;
             if (code != 0) {

@@ -49,7 +49,7 @@ record FileProbe(FileConfig config) implements Probe.Configured {
         try {
             Files.writeString(file, config.initValue().get() + "\n");
         } catch (IOException e) {
-            LOG.warn("File {}: {} can't be written: {}", name(), file, e.toString());
+            LOG.warn("File {}: cannot write {}: {}", name(), file, e.toString());
         }
     }
 
@@ -68,7 +68,7 @@ record FileProbe(FileConfig config) implements Probe.Configured {
                     onResult.accept(parseValue(matcher.group(1)));
                 } else if (!text.isEmpty()) {
                     // An empty file is not an error, because it is probably being rewritten.
-                    throw new IOException(file + " contains no number");
+                    throw new IOException(file + " does not contain a number");
                 }
             }
         } catch (NoSuchFileException | NotDirectoryException e) {

@@ -54,12 +54,12 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
                 }
             }
         } catch (IOException | DirectoryIteratorException e) {
-            onResult.accept(ProbeResult.of(false, "/proc can't be read: " + e.getMessage()));
+            onResult.accept(ProbeResult.of(false, "cannot read /proc: " + e.getMessage()));
             return;
         }
         boolean passed = count >= config.quorum() && count <= config.quorumMax().orElse(Integer.MAX_VALUE);
         onResult.accept(
-                ProbeResult.of(passed, count + " running" + (passed ? "" : ", wanted: " + describeExpectedCount())));
+                ProbeResult.of(passed, count + " running" + (passed ? "" : ", expected: " + describeExpectedCount())));
     }
 
     private String describeExpectedCount() {

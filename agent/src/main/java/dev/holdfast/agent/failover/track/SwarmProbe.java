@@ -127,10 +127,10 @@ final class SwarmProbe implements Probe {
         if (poll.beforeFirstSwarm() && tracking == SwarmTracking.AUTO) {
             if (poll.othersLeadOrCanHeal().getAsBoolean()) {
                 // The other hosts have a Swarm, whose services this new or reinstalled host cannot serve yet.
-                return healthyWithoutPreemption("not in the Swarm yet: it takes the address from no other MASTER");
+                return healthyWithoutPreemption("not in the Swarm yet, so this host does not preempt another MASTER");
             }
             // The host may be used for VRRP alone, so Docker is ignored until it first joins a Swarm.
-            return healthy("counts once this host is in a Swarm");
+            return healthy("ignored until this host joins a Swarm");
         }
         return switch (snapshot.state()) {
             case STARTING, ELECTING -> Optional.empty();
@@ -164,7 +164,7 @@ final class SwarmProbe implements Probe {
         boolean addressChanged = host.replacementFor(nodeAddress.get()).isPresent();
         if (addressChanged && poll.othersLeadOrCanHeal().getAsBoolean()) {
             return unhealthy(
-                    "this host has lost " + snapshot.nodeAddress().orElseThrow() + ", by which the Swarm knows it");
+                    "this host no longer has " + snapshot.nodeAddress().orElseThrow() + ", its address in the Swarm");
         }
         return Optional.empty();
     }
@@ -172,16 +172,16 @@ final class SwarmProbe implements Probe {
     private static Optional<ProbeResult> checkWithoutLeader(LatestSwarmSnapshot.Poll poll) {
         // For example, the MASTER has healed the Swarm, and this host cannot serve until it has rejoined.
         if (poll.shouldNotPreempt().getAsBoolean()) {
-            return healthyWithoutPreemption("no leader: it takes the address from no other MASTER");
+            return healthyWithoutPreemption("no leader, so this host does not preempt another MASTER");
         }
         // Only a leader knows whether this node is down or drained, so a responding Docker daemon is enough.
-        return healthy("no leader: only Docker itself counts");
+        return healthy("no leader, so only the Docker daemon is checked");
     }
 
     private static Optional<ProbeResult> checkNodeState(SwarmSnapshot snapshot) {
         Optional<SwarmNode> self = snapshot.self();
         if (self.isEmpty()) {
-            return unhealthy("the leader does not know this node");
+            return unhealthy("this node is not in the leader's node list");
         }
         SwarmNode node = self.get();
         // After a change of leader every node is "unknown" for a while. That does not mean down.

@@ -113,14 +113,14 @@ final class TrackerThread implements AutoCloseable {
         } catch (IOException e) {
             TrackerStatus last = status;
             String reason = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
-            String detail = "can't be read, keeps value " + last.value() + ": " + reason;
+            String detail = "cannot be read, keeping value " + last.value() + ": " + reason;
             if (!last.detail().equals(Optional.of(detail))) {
                 LOG.warn("{} {} {}", title(probe.kind()), probe.name(), detail);
                 status = new TrackerStatus(probe.name(), probe.kind(), last.state(), last.value(), Optional.of(detail));
             }
         } catch (RuntimeException | Error e) {
-            LOG.debug("{} {} can't be checked", title(probe.kind()), probe.name(), e);
-            complete(ProbeResult.of(false, "can't be checked: " + e), startNanos);
+            LOG.debug("{} {} cannot be checked", title(probe.kind()), probe.name(), e);
+            complete(ProbeResult.of(false, "cannot be checked: " + e), startNanos);
         }
     }
 
@@ -137,7 +137,7 @@ final class TrackerThread implements AutoCloseable {
         TrackerStatus previous = status;
         boolean stateChanged = riseFall.record(result.success());
         boolean falling = !result.success() && riseFall.state() == RiseFall.State.UP;
-        String detail = result.detail() + (falling ? "; DOWN after " + probe.fall() + " failures in a row" : "");
+        String detail = result.detail() + (falling ? "; DOWN after " + probe.fall() + " consecutive failures" : "");
         status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), result.value(), Optional.of(detail));
         if (stateChanged || previous.value() != result.value()) {
             LOG.info("{} {} is {}: {}", title(probe.kind()), probe.name(), riseFall.state(), result.logDetail());

@@ -60,7 +60,7 @@ public final class ArpProbes {
         try {
             return probe.getAsBoolean();
         } catch (SystemCallException | UncheckedIOException e) {
-            LOG.warn("{} can't be asked by ARP: {}", address.getHostAddress(), e.getMessage());
+            LOG.warn("Cannot send an ARP probe to {}: {}", address.getHostAddress(), e.getMessage());
             return false;
         }
     }

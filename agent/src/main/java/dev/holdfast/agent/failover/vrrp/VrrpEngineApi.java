@@ -73,13 +73,13 @@ public interface VrrpEngineApi {
             throw switch (e.getCause()) {
                 case EngineException cause -> cause;
                 case IllegalArgumentException cause -> cause;
-                case null, default -> new EngineException("the engine failed: " + e.getCause(), e);
+                case null, default -> new EngineException("the VRRP engine failed: " + e.getCause(), e);
             };
         } catch (TimeoutException e) {
-            throw new EngineException("the engine did not answer within " + timeout.toSeconds() + " s", e);
+            throw new EngineException("the VRRP engine did not respond within " + timeout.toSeconds() + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new EngineException("interrupted while waiting for the engine", e);
+            throw new EngineException("interrupted while waiting for the VRRP engine", e);
         }
     }
 

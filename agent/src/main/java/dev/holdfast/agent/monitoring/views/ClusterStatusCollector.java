@@ -71,7 +71,7 @@ public final class ClusterStatusCollector {
         try {
             return Agent.responding(peer.host(), ReportCodec.readPeerReport(name, document.json()), skewSeconds);
         } catch (IOException e) {
-            return Agent.unreachable(peer.host(), peer.name(), "its status can't be read")
+            return Agent.unreachable(peer.host(), peer.name(), "its status cannot be parsed")
                     .withUnreachableReason(UnreachableReason.NOT_UNDERSTOOD);
         }
     }

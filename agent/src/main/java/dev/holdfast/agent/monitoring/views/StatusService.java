@@ -105,7 +105,7 @@ public final class StatusService {
     public PeerReply handleStatusRequest(PeerRequest.Status request) {
         Optional<HostReport> report = localReport();
         if (report.isEmpty()) {
-            return new PeerReply.NoAnswer("its event loop does not answer");
+            return new PeerReply.NoAnswer("its event loop is not responding");
         }
         String json = request.brief() ? ReportCodec.writeBrief(report.get()) : JsonCodec.write(report.get());
         return new PeerReply.Status(new PeerReply.Document(json), Instant.now().getEpochSecond());

@@ -23,7 +23,8 @@ public final class StartCache {
             return Optional.empty();
         }
         return Optional.of(
-                "starts are slower than they could be: the files in " + lib
-                        + " have lost their original modification times; keep the times when you copy them (cp -a, rsync -a, tar)");
+                "startup is slower because the AOT cache cannot be used: the files in " + lib
+                        + " have lost their original modification times; preserve timestamps when you copy them (cp"
+                        + " -a, rsync -a, tar)");
     }
 }

@@ -116,7 +116,7 @@ public final class LogRateLimiter extends TurboFilter {
 
     private synchronized void logSummaryAndStartNextPeriod(Bucket bucket, Logger logger) {
         LoggingEvent last = Objects.requireNonNull(bucket.lastSuppressed);
-        String text = (bucket.count - MAX_LINES) + " more lines of this kind were left out, the last: "
+        String text = (bucket.count - MAX_LINES) + " similar messages were suppressed; the last one was: "
                 + last.getFormattedMessage();
         bucket.startPeriod(clock.getAsLong(), Math.min(LONGEST_PERIOD_NANOS, 2 * bucket.period));
         // Calling the appenders directly bypasses this filter.

@@ -82,7 +82,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         }
         context.reset();
         configureStderr(context, format);
-        error.ifPresent(text -> context.getLogger(LogSetup.class).error("{} is not used: {}", xml, text));
+        error.ifPresent(text -> context.getLogger(LogSetup.class).error("Ignoring {}: {}", xml, text));
     }
 
     /** Configures Logback from an XML file, and returns the first error, if any. */

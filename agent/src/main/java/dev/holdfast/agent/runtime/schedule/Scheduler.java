@@ -99,7 +99,7 @@ public final class Scheduler implements AutoCloseable {
             } catch (RuntimeException | Error e) {
                 // Log only the first failure of a series, and none that the interrupt from cancel() may have caused.
                 if (!failing && !cancelled) {
-                    LOG.error("The task {} has failed, and is tried again", thread.getName(), e);
+                    LOG.error("Task {} failed and will be retried", thread.getName(), e);
                 }
                 failing = true;
             }

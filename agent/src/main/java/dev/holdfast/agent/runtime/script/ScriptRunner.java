@@ -122,7 +122,7 @@ public final class ScriptRunner {
             }
         } catch (TimeoutException e) {
             onResult.accept(
-                    new ScriptResult.TimedOut(timeout, List.of("not started: looking up its paths or its user hangs")));
+                    new ScriptResult.TimedOut(timeout, List.of("not started: timed out looking up its paths or its user")));
             // Block until the lookup ends, so that repeated runs do not pile up hung threads.
             preparer.join();
             return;
@@ -176,7 +176,7 @@ public final class ScriptRunner {
                 mayForce ? Optional.empty() : ScriptAnalysis.of(command).findForce();
         if (force.isPresent()) {
             throw new UnsafeException("not run: " + force.get()
-                    + " forces a new Swarm cluster, and Holdfast heals the Swarm itself [script-not-run]");
+                    + " forces a new Swarm cluster, but Holdfast handles quorum recovery itself [script-not-run]");
         }
         User runAs = resolveUser(user);
         if (runAs.isRoot() && writers != ScriptWritePolicy.EVERYBODY) {
@@ -245,7 +245,7 @@ public final class ScriptRunner {
         boolean isRootWithOtherGroup = runAs.uid() == 0 && runAs.gid() != 0;
         if (isOtherUser || isRootWithOtherGroup) {
             argv.addAll(List.of(
-                    findTool("setpriv").orElseThrow(() -> new IOException("running it as another user needs setpriv")),
+                    findTool("setpriv").orElseThrow(() -> new IOException("running it as another user requires setpriv")),
                     "--reuid=" + Integer.toUnsignedString(runAs.uid()),
                     "--regid=" + Integer.toUnsignedString(runAs.gid()),
                     "--init-groups",

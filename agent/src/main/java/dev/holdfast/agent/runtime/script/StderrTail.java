@@ -54,7 +54,7 @@ final class StderrTail implements AutoCloseable {
         }
         Optional<Pipe> opened = Pipe.open();
         try {
-            Pipe newPipe = opened.orElseThrow(() -> new IOException("no descriptor is left"));
+            Pipe newPipe = opened.orElseThrow(() -> new IOException("out of file descriptors"));
             source = new FileInputStream(newPipe.source());
             pipe = newPipe;
             // Use a platform thread: reading a pipe would block the carrier of a virtual thread.

@@ -56,7 +56,7 @@ public final class SystemdNotifier {
             }
             return Optional.of(Duration.ofNanos(Math.multiplyExact(micros, 1_000)));
         } catch (NumberFormatException | ArithmeticException e) {
-            LOG.warn("{} or {} is invalid, so there is no watchdog", WATCHDOG_USEC, WATCHDOG_PID);
+            LOG.warn("{} or {} is invalid, so the systemd watchdog is disabled", WATCHDOG_USEC, WATCHDOG_PID);
             return Optional.empty();
         }
     }
@@ -106,7 +106,7 @@ public final class SystemdNotifier {
             warned.set(false);
         } catch (SystemCallException | IllegalArgumentException e) {
             if (!warned.getAndSet(true)) {
-                LOG.warn("Can't notify the service manager at {}: {}", NOTIFY_SOCKET, e.getMessage());
+                LOG.warn("Cannot notify the service manager at {}: {}", NOTIFY_SOCKET, e.getMessage());
             }
         }
     }

@@ -134,7 +134,7 @@ class MembershipTest {
         Membership membership = startAgent(OLD_TOKEN);
         membership.merge("b", membership.list().join("b", detailsOfHost(2)).join("c", detailsOfHost(3)), NO_TOKEN_IDS);
         assertThatThrownBy(() -> membership.forget("x", NO_CONFIGURED_NAMES)).hasMessageStartingWith("unknown-host");
-        assertThatThrownBy(() -> membership.forget("a", NO_CONFIGURED_NAMES)).hasMessageStartingWith("host-runs");
+        assertThatThrownBy(() -> membership.forget("a", NO_CONFIGURED_NAMES)).hasMessageStartingWith("host-running");
         membership.forget("10.0.0.3", NO_CONFIGURED_NAMES);
         assertThat(startAgent(OLD_TOKEN).list().members())
                 .extracting(Member::name)

@@ -263,7 +263,7 @@ class PeerMessengerTest {
         assertThat(agent("c").status()).isEqualTo(PeersStatus.OFF);
         assertThat(agent("c").clusterSize()).isZero();
         await().untilAsserted(() -> assertThat(agent("c").ask("a", new PeerRequest.Reach(MANAGER), TIMEOUT))
-                .isEqualTo(new PeerReply.NoAnswer("the channel between the agents is not open")));
+                .isEqualTo(new PeerReply.NoAnswer("the peer channel is not open")));
     }
 
     @Test

@@ -123,7 +123,7 @@ class CheckProbeTest {
         "8180, 0, DOWN, pi.hole has no address",
         "8182, 0, DOWN, pi.hole: SERVFAIL",
         "818f, 0, DOWN, pi.hole: error 15",
-        "0100, 1, DOWN, the answer is not DNS"
+        "0100, 1, DOWN, the response is not valid DNS"
     })
     void evaluatesDnsResponseHeader(String flags, short records, RiseFall.State expected, String detail)
             throws IOException {

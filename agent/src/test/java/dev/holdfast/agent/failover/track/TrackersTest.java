@@ -143,7 +143,7 @@ class TrackersTest {
         trackers.apply(config(tolerant, unweighted("s")));
         awaitState("s", RiseFall.State.UP);
         Files.delete(healthyMarker);
-        await().until(() -> firstTrackerDetail("VI_1").endsWith("; DOWN after 10000 failures in a row"));
+        await().until(() -> firstTrackerDetail("VI_1").endsWith("; DOWN after 10000 consecutive failures"));
     }
 
     @Test

@@ -93,7 +93,7 @@ class ClusterStatusCollectorTest {
     void rejectsMalformedReport(String instances) {
         ObjectNode cluster = collectFromOnePeer("{\"config\": {}, \"peers\": {}, \"instances\": " + instances + "}");
 
-        assertThat(cluster.at("/agents/1/error").asText()).isEqualTo("its status can't be read");
+        assertThat(cluster.at("/agents/1/error").asText()).isEqualTo("its status cannot be parsed");
     }
 
     @Test

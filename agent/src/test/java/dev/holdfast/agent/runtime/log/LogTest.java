@@ -168,7 +168,7 @@ class LogTest {
         assertThat(text().lines().filter(line -> line.contains("Entering MASTER STATE")))
                 .hasSize(500);
         assertThat(text())
-                .contains("WARN  4900 more lines of this kind were left out, the last: a stranger says 5000\n");
+                .contains("WARN  4900 similar messages were suppressed; the last one was: a stranger says 5000\n");
 
         // Exceed the limit again, by one line.
         IntStream.rangeClosed(0, LogRateLimiter.MAX_LINES).forEach(i -> logger.warn("a stranger says {}", i));
