@@ -46,7 +46,8 @@ public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program)
     public record Webhook(URI url, Format format, boolean shared) implements Receiver {
         /** The reason for refusing a restricted URL. */
         public static final String RESTRICTION =
-                "only alerts.url in a host's own file may name loopback or Docker's ports (2375 to 2377)";
+                "a loopback address or one of Docker's ports (2375 to 2377) is allowed only in alerts.url in a host's"
+                        + " own configuration file";
 
         private static final Set<Integer> DOCKER_PORTS = Set.of(2375, 2376, 2377);
 

@@ -129,7 +129,8 @@ class ImporterSyntaxTest {
                 .asString()
                 .isEqualTo(
                         included
-                                + ":6: vrrp_instance VI_1: prioritty: is not a known keyword and is left out; did you mean priority?");
+                                + ":6: vrrp_instance VI_1: prioritty: is not a known keyword and is ignored; did you"
+                                + " mean priority?");
     }
 
     @Test

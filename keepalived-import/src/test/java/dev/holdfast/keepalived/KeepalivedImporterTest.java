@@ -315,7 +315,7 @@ class KeepalivedImporterTest {
                         "25 vrrp_instance VI_1: linkbeat_use_polling",
                         "30 virtual_server");
         assertThat(loaded.warnings().get(4).message())
-                .isEqualTo("k.conf:16: vrrp_instance VI_1: prioritty: is not a known keyword and is left out;"
+                .isEqualTo("k.conf:16: vrrp_instance VI_1: prioritty: is not a known keyword and is ignored;"
                         + " did you mean priority?");
     }
 

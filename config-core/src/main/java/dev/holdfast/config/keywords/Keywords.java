@@ -65,34 +65,39 @@ public final class Keywords {
 
     private static final Set<String> INCLUDES =
             Set.of("include", "includer", "includem", "includew", "includeb", "includea");
-    private static final String LVS = "Holdfast does no load balancing (LVS); run keepalived --check to keep that part";
+    private static final String LVS = "Holdfast does not support load balancing (LVS); run keepalived --check to keep"
+            + " using it";
     private static final String EXTRA_IF =
             "announce.refresh, which announces each address on the interface that holds it";
     private static final String SCHEDULING =
-            "scheduling is set in the service's unit (Nice=, CPUAffinity=, LimitRTTIME=)";
-    private static final String NO_VMAC_ADDR = "all addresses of an instance are on its one virtual MAC";
-    private static final String NO_MAIL = "no mail is sent; alerts.command can send it";
-    private static final String NO_FIREWALL = "no firewall rule is ever made";
-    private static final String ONE_PROCESS = "the agent is one process, and its name is fixed";
-    private static final String NO_SNMP = "there is no SNMP and no D-Bus; use /metrics or /api/v1/status";
-    private static final String BUFFERS = "socket buffers can't be configured";
-    private static final String DUMPS = "holdfast status --json shows the state";
-    private static final String RELOAD = "a reload happens on HUP, at once, and a wrong file changes nothing";
-    private static final String PEERS_ONLY = "unicast.peers-only; without it adverts from any sender are accepted";
-    private static final String HOOKS = "the hook of that name (notify: any) and its user";
+            "configure scheduling in the systemd unit (Nice=, CPUAffinity=, LimitRTTIME=)";
+    private static final String NO_VMAC_ADDR = "all VIPs of an instance share a single virtual MAC";
+    private static final String NO_MAIL = "Holdfast does not send email; use alerts.command to send it";
+    private static final String NO_FIREWALL = "Holdfast never creates firewall rules";
+    private static final String ONE_PROCESS = "the agent is a single process with a fixed name";
+    private static final String NO_SNMP = "SNMP and D-Bus are not supported; use /metrics or /api/v1/status";
+    private static final String BUFFERS = "socket buffer sizes are not configurable";
+    private static final String DUMPS = "use holdfast status --json to dump the state";
+    private static final String RELOAD = "the agent reloads immediately on SIGHUP, and keeps its current"
+            + " configuration if the new file is invalid";
+    private static final String PEERS_ONLY = "unicast.peers-only; without this keyword, advertisements from any sender are accepted";
+    private static final String HOOKS = "the hook with the same name (any, for notify), including its user";
     private static final String PRIORITY_CHANGES = "notify-priority-changes; the FIFO uses keepalived's format";
-    private static final String NO_BFD = "there is no BFD; adverts of 10 ms and more are possible with version 3";
+    private static final String NO_BFD = "BFD is not supported; for fast failover, VRRPv3 allows advertisement"
+            + " intervals as short as 10 ms";
     private static final String NO_TABLE_NAMES = "table names are read from /etc/iproute2";
     private static final String NO_STATIC =
             "move static addresses, routes and rules to the host's network configuration";
-    private static final String SAME_WITHOUT_PREFIX = "the same without vrrp_, with - for _";
-    private static final String SAME = "the same, with - for _";
+    private static final String SAME_WITHOUT_PREFIX = "same name without the vrrp_ prefix, and with hyphens instead of underscores";
+    private static final String SAME = "same name, with hyphens instead of underscores";
     private static final String NAMESPACE = "start the agent in the namespace (ip netns exec, NetworkNamespacePath=)";
-    private static final String SEVERAL = "several agents on one host each get a --run-dir and a --state-dir";
-    private static final String FIXED_TIMERS = "Master_Down is three intervals and the skew, as in RFC 9568";
+    private static final String SEVERAL = "to run several agents on one host, give each its own --run-dir and --state-dir";
+    private static final String FIXED_TIMERS = "Master_Down_Interval is three advertisement intervals plus the skew"
+            + " time, as in RFC 9568";
     private static final String STRICT =
-            "strict; what it forbids is left out or reset as keepalived does, but the MASTER answers on its addresses";
-    private static final String INTERFACES = "the state of interfaces comes from the kernel";
+            "strict; settings that strict mode forbids are ignored or reset as in keepalived, but the MASTER still"
+                    + " accepts traffic for its VIPs";
+    private static final String INTERFACES = "the kernel reports the link state, so no polling is needed";
 
     private static final Set<String> NESTED_BLOCKS = Set.of(
             "authentication",
@@ -125,7 +130,7 @@ public final class Keywords {
         INCLUDES.stream()
                 .sorted()
                 .forEach(name -> all.add(new Keyword(
-                        TOP, name, Outcome.CARRIED_OVER, "with patterns, in any block; faults keep file and line")));
+                        TOP, name, Outcome.CARRIED_OVER, "allowed in any block, and with glob patterns; errors show the included file and line")));
         carried(all, TOP, "see below", "global_defs");
         carried(all, TOP, "an entry in holdfast.vrrp.instances", "vrrp_instance");
         carried(all, TOP, "an entry in holdfast.vrrp.scripts", "vrrp_script");
@@ -133,7 +138,7 @@ public final class Keywords {
         carried(all, TOP, "an entry in holdfast.vrrp.files", "track_file", "vrrp_track_file");
         carried(all, TOP, "an entry in holdfast.vrrp.processes", "vrrp_track_process");
         leftOut(all, TOP, NO_BFD, "bfd_instance");
-        partlyCarried(all, TOP, "announce of the instances on its interfaces", "garp_group");
+        partlyCarried(all, TOP, "announce settings of the instances on the group's interfaces", "garp_group");
         leftOut(all, TOP, NO_STATIC, "static_ipaddress", "static_routes", "static_rules", "track_group");
         leftOut(all, TOP, INTERFACES, "linkbeat_use_polling", "linkbeat_interfaces");
         carried(all, TOP, "interfaces, with down-delay and up-delay", "interface_up_down_delays");
@@ -146,22 +151,22 @@ public final class Keywords {
         carried(
                 all,
                 AUTHENTICATION,
-                "type = pass; a file with AH is refused, because two hosts would be MASTER",
+                "type = pass; a file that uses AH is rejected, because two hosts would become MASTER",
                 "auth_type");
-        carried(all, AUTHENTICATION, "password; only the first eight bytes count", "auth_pass");
+        carried(all, AUTHENTICATION, "password; only the first eight bytes are used", "auth_pass");
         carried(all, AUTH_HMAC, "keys, with file or secret", "key");
-        carried(all, AUTH_HMAC, "the same, with - for _", "active_key", "time_window", "anti_replay", "mode");
-        carried(all, VRRP_SCRIPT, "command; without a shell unless it uses one", "script");
-        carried(all, VRRP_SCRIPT, "the same", "interval", "timeout", "weight", "rise", "fall");
+        carried(all, AUTH_HMAC, "same name, with hyphens instead of underscores", "active_key", "time_window", "anti_replay", "mode");
+        carried(all, VRRP_SCRIPT, "command; it runs without a shell unless it contains shell syntax", "script");
+        carried(all, VRRP_SCRIPT, "same name", "interval", "timeout", "weight", "rise", "fall");
         carried(all, VRRP_SCRIPT, "user", "user");
         carried(all, VRRP_SCRIPT, "init = down", "init_fail");
         group(all);
-        carried(all, TRACK_FILE, "the same", "file", "weight");
+        carried(all, TRACK_FILE, "same name", "file", "weight");
         carried(all, TRACK_FILE, "init-value and overwrite", "init_file");
         carried(
                 all,
                 VRRP_TRACK_PROCESS,
-                "the same, with - for _",
+                "same name, with hyphens instead of underscores",
                 "process",
                 "param_match",
                 "weight",
@@ -172,11 +177,11 @@ public final class Keywords {
                 "fork_delay",
                 "full_command");
         carried(all, GARP_GROUP, "announce.arp-interval, announce.na-interval", "garp_interval", "gna_interval");
-        carried(all, GARP_GROUP, "the instances on it", "interface");
+        carried(all, GARP_GROUP, "applies to the instances on that interface", "interface");
         partlyCarried(
                 all,
                 GARP_GROUP,
-                "the instances on them; the intervals apply to each interface separately",
+                "applies to the instances on those interfaces; the intervals apply to each interface separately",
                 "interfaces");
         leftOut(all, TRACK_GROUP, NO_STATIC, "group");
         return List.copyOf(all);
@@ -191,13 +196,13 @@ public final class Keywords {
         carried(
                 all,
                 VRRP_SYNC_GROUP,
-                "without it members ignore scripts with a weight",
+                "without this keyword, the members ignore scripts that have a weight",
                 "sync_group_tracking_weight",
                 "global_tracking");
         carried(all, VRRP_SYNC_GROUP, "track.files, with weight and reverse", "track_file");
         carried(all, VRRP_SYNC_GROUP, "track.processes, with weight and reverse", "track_process");
         leftOut(all, VRRP_SYNC_GROUP, NO_BFD, "track_bfd");
-        leftOut(all, VRRP_SYNC_GROUP, "a group that is removed runs the stop hook", "notify_deleted");
+        leftOut(all, VRRP_SYNC_GROUP, "removing a group runs its stop hook", "notify_deleted");
         leftOut(all, VRRP_SYNC_GROUP, NO_MAIL, "smtp_alert");
     }
 
@@ -206,12 +211,12 @@ public final class Keywords {
         partlyCarried(
                 all,
                 GLOBAL_DEFS,
-                "a comment, because it is often the same on all nodes; set holdfast.node",
+                "converted to a comment, because it is often the same on all hosts; set holdfast.node to name a host",
                 "router_id");
         carried(
                 all,
                 GLOBAL_DEFS,
-                "user of all scripts and hooks, without it keepalived_script if there is such a user",
+                "user of all scripts and hooks; the default is keepalived_script, if that user exists",
                 "script_user");
         announcements(all, GLOBAL_DEFS, "vrrp_");
         carried(all, GLOBAL_DEFS, "announce.arp-interval", "vrrp_garp_interval");
@@ -227,7 +232,7 @@ public final class Keywords {
         leftOut(
                 all,
                 GLOBAL_DEFS,
-                "adverts of an equal owner are handled as RFC 9568 says",
+                "advertisements from a second address owner are handled as specified in RFC 9568",
                 "vrrp_owner_ignore_adverts");
         carried(all, GLOBAL_DEFS, SAME, "v3_checksum_as_v2");
         leftOut(
@@ -255,7 +260,8 @@ public final class Keywords {
         leftOut(
                 all,
                 GLOBAL_DEFS,
-                "scripts create private files; for another mask, set UMask= with systemctl edit holdfast",
+                "files that scripts create are private by default; to change that, set UMask= with systemctl edit"
+                        + " holdfast",
                 "umask");
         leftOut(
                 all,
@@ -290,13 +296,13 @@ public final class Keywords {
         leftOut(
                 all,
                 GLOBAL_DEFS,
-                "start the FIFO's reader with the service manager",
+                "run the program that reads the FIFO as a separate service",
                 "notify_fifo_script",
                 "vrrp_notify_fifo_script");
         leftOut(
                 all,
                 GLOBAL_DEFS,
-                "the FIFO gets only transitions; the file /run/holdfast/state has the current states",
+                "the FIFO receives only transitions; read the current states from /run/holdfast/state",
                 "fifo_write_vrrp_states_on_reload");
         leftOut(all, GLOBAL_DEFS, LVS, "lvs_notify_fifo", "lvs_notify_fifo_script");
         leftOut(
@@ -319,18 +325,18 @@ public final class Keywords {
         leftOut(
                 all,
                 GLOBAL_DEFS,
-                "the service's unit can run them (ExecStartPre=, ExecStopPost=)",
+                "run them from the systemd unit (ExecStartPre=, ExecStopPost=)",
                 "startup_script",
                 "startup_script_timeout",
                 "shutdown_script",
                 "shutdown_script_timeout");
         leftOut(all, GLOBAL_DEFS, "always on: an instance waits in FAULT for its interface", "dynamic_interfaces");
-        leftOut(all, GLOBAL_DEFS, "each instance names its interface", "default_interface");
-        carried(all, GLOBAL_DEFS, "the start of `virtual-mac.name`", "vmac_prefix");
+        leftOut(all, GLOBAL_DEFS, "each instance must specify its interface", "default_interface");
+        carried(all, GLOBAL_DEFS, "the prefix of `virtual-mac.name`", "vmac_prefix");
         leftOut(all, GLOBAL_DEFS, NO_VMAC_ADDR, "vmac_addr_prefix");
-        leftOut(all, GLOBAL_DEFS, "a virtual MAC joins no group, so it sends no IGMP", "disable_local_igmp");
+        leftOut(all, GLOBAL_DEFS, "a virtual MAC interface joins no multicast group, so it sends no IGMP", "disable_local_igmp");
         carried(all, GLOBAL_DEFS, "script-writers = root", "enable_script_security");
-        leftOut(all, GLOBAL_DEFS, "paths are used as they are written", "use_symlink_paths");
+        leftOut(all, GLOBAL_DEFS, "paths are always used as written", "use_symlink_paths");
         leftOut(
                 all,
                 GLOBAL_DEFS,
@@ -346,10 +352,10 @@ public final class Keywords {
         carried(all, GLOBAL_DEFS, PRIORITY_CHANGES, "vrrp_notify_priority_changes");
         carried(all, GLOBAL_DEFS, "startup-delay", "vrrp_startup_delay");
         leftOut(all, GLOBAL_DEFS, "startup-delay counts from the agent's start", "vrrp_delay_after_boot");
-        leftOut(all, GLOBAL_DEFS, "adverts of other routers are not logged", "log_unknown_vrids");
-        leftOut(all, GLOBAL_DEFS, "the host's name is the seed", "random_seed");
+        leftOut(all, GLOBAL_DEFS, "advertisements for other virtual routers are not logged", "log_unknown_vrids");
+        leftOut(all, GLOBAL_DEFS, "the hostname is used as the seed", "random_seed");
         leftOut(all, GLOBAL_DEFS, RELOAD, "reload_check_config", "reload_time_file", "reload_repeat", "reload_file");
-        leftOut(all, GLOBAL_DEFS, "a missing file is a warning; includea makes it a fault", "include_check");
+        leftOut(all, GLOBAL_DEFS, "a missing file is a warning; use includea to make it an error", "include_check");
         leftOut(
                 all,
                 GLOBAL_DEFS,
@@ -400,33 +406,34 @@ public final class Keywords {
 
     private static void instance(List<Keyword> all) {
         carried(all, VRRP_INSTANCE, "initial-state", "state");
-        carried(all, VRRP_INSTANCE, "the same, with - for _", "interface", "virtual_router_id", "priority", "version");
-        carried(all, VRRP_INSTANCE, "advert-interval, rounded as the version needs it", "advert_int");
+        carried(all, VRRP_INSTANCE, "same name, with hyphens instead of underscores", "interface", "virtual_router_id", "priority", "version");
+        carried(all, VRRP_INSTANCE, "advert-interval, rounded to the resolution of the VRRP version", "advert_int");
         carried(all, VRRP_INSTANCE, "preempt", "preempt", "nopreempt");
         carried(all, VRRP_INSTANCE, "preempt-delay", "preempt_delay");
         partlyCarried(
                 all,
                 VRRP_INSTANCE,
                 "addresses, with dev, label, scope, brd, noprefixroute, preferred_lft 0 or forever, and no_track with dev; "
-                        + "-nodad is always on; not peer, home, mngtmpaddr and autojoin",
+                        + "-nodad is always on; peer, home, mngtmpaddr and autojoin are not supported",
                 "virtual_ipaddress");
-        partlyCarried(all, VRRP_INSTANCE, "excluded-addresses; options as above", "virtual_ipaddress_excluded");
-        carried(all, VRRP_INSTANCE, "unicast.source; without unicast_peer multicast.source", "unicast_src_ip");
+        partlyCarried(all, VRRP_INSTANCE, "excluded-addresses, with the same options as virtual_ipaddress", "virtual_ipaddress_excluded");
+        carried(all, VRRP_INSTANCE, "unicast.source, or multicast.source if there is no unicast_peer", "unicast_src_ip");
         carried(
                 all,
                 VRRP_INSTANCE,
-                "unicast.peers, with min-ttl and max-ttl; any TTL without them, and multicast without a usable peer",
+                "unicast.peers, with min-ttl and max-ttl; without them, any TTL is accepted; if no peer is usable,"
+                        + " the instance uses multicast",
                 "unicast_peer");
         carried(all, VRRP_INSTANCE, "authentication", "authentication");
         carried(all, VRRP_INSTANCE, "track.scripts, with weight and reverse", "track_script");
         carried(all, VRRP_INSTANCE, "track.interfaces, with weight and reverse", "track_interface");
         carried(all, VRRP_INSTANCE, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
-        leftOut(all, VRRP_INSTANCE, "an instance that is removed runs the stop hook", "notify_deleted");
+        leftOut(all, VRRP_INSTANCE, "removing an instance runs its stop hook", "notify_deleted");
         carried(all, VRRP_INSTANCE, SAME, "lower_prio_no_advert", "higher_prio_send_advert", "skip_check_adv_addr");
         carried(
                 all,
                 VRRP_INSTANCE,
-                "notify.rival-gone; it runs once, when the other MASTER has given way",
+                "notify.rival-gone; it runs once, when the other MASTER has stepped down",
                 "notify_master_rx_lower_pri");
         carried(all, VRRP_INSTANCE, PRIORITY_CHANGES, "notify_priority_changes");
         leftOut(all, VRRP_INSTANCE, NO_MAIL, "smtp_alert");
@@ -442,60 +449,66 @@ public final class Keywords {
         carried(
                 all,
                 VRRP_INSTANCE,
-                "without a usable peer the file is refused, because keepalived never holds the addresses then",
+                "the file is rejected if it has no usable peer, because keepalived would never own the VIPs in"
+                        + " that case",
                 "unicast_fault_no_peer");
         carried(all, VRRP_INSTANCE, "track-interface = false", "dont_track_primary");
         partlyCarried(
                 all,
                 VRRP_INSTANCE,
-                "`virtual-mac`, with its name and MAC; netlink_notify_msg is not needed, and there are no groups",
+                "`virtual-mac`, with its name and MAC; netlink_notify_msg is not needed, and interface groups are not"
+                        + " supported",
                 "use_vmac");
         carried(all, VRRP_INSTANCE, "`virtual-mac.transmit = base`", "vmac_xmit_base");
         leftOut(all, VRRP_INSTANCE, NO_VMAC_ADDR, "use_vmac_addr");
         leftOut(
                 all,
                 VRRP_INSTANCE,
-                "an ipvlan has the interface's own MAC, so the address is on the interface itself to the same effect",
+                "an ipvlan shares its parent's MAC address, so adding the VIP to the parent interface has the"
+                        + " same effect",
                 "use_ipvlan");
-        leftOut(all, VRRP_INSTANCE, "the interface is enough", "vrf");
+        leftOut(all, VRRP_INSTANCE, "specifying the interface is sufficient", "vrf");
         carried(all, VRRP_INSTANCE, "multicast.source", "mcast_src_ip");
         carried(all, VRRP_INSTANCE, "multicast.group", "mcast_dst_ip");
         carried(all, VRRP_INSTANCE, "unicast.ttl", "unicast_ttl");
         carried(all, VRRP_INSTANCE, PEERS_ONLY, "check_unicast_src");
         carried(all, VRRP_INSTANCE, "unicast.old-checksum", "old_unicast_checksum");
         carried(all, VRRP_INSTANCE, SAME, "v3_checksum_as_v2");
-        leftOut(all, VRRP_INSTANCE, "the family is that of the first address", "native_ipv6");
+        leftOut(all, VRRP_INSTANCE, "the first VIP determines the address family", "native_ipv6");
         leftOut(
                 all,
                 VRRP_INSTANCE,
-                "version 2 needs no address in its adverts, and version 3 needs one",
+                "VRRPv2 always allows an instance without a VIP, and VRRPv3 always requires one",
                 "no_virtual_ipaddress");
         carried(all, VRRP_INSTANCE, "promote-secondaries", "promote_secondaries");
         leftOut(all, VRRP_INSTANCE, INTERFACES, "linkbeat_use_polling");
         partlyCarried(
                 all,
                 VRRP_INSTANCE,
-                "routes, with via, nexthop, or, dev, src, table, metric, scope, onlink, mtu, advmss and the route types; a route with vrf, tos or encap is left out; tuning options are dropped with a warning",
+                "routes, with via, nexthop, or, dev, src, table, metric, scope, onlink, mtu, advmss and the route"
+                        + " types; a route with vrf, tos or encap is ignored; tuning options are dropped with a"
+                        + " warning",
                 "virtual_routes");
         partlyCarried(
                 all,
                 VRRP_INSTANCE,
-                "rules, with from, to, table, fwmark, iif, oif and priority; not with goto, ports, uidrange, l3mdev or tos",
+                "rules, with from, to, table, fwmark, iif, oif and priority; goto, ports, uidrange, l3mdev and tos"
+                        + " are not supported",
                 "virtual_rules");
         leftOut(
                 all,
                 VRRP_INSTANCE,
-                "the MASTER always answers on its addresses, and no firewall rule is made",
+                "the MASTER always accepts traffic for its VIPs, and no firewall rules are created",
                 "accept",
                 "no_accept");
         partlyCarried(all, VRRP_INSTANCE, STRICT, "strict_mode");
-        leftOut(all, VRRP_INSTANCE, "all instances use one log level", "debug");
+        leftOut(all, VRRP_INSTANCE, "all instances use the same log level", "debug");
         leftOut(all, VRRP_INSTANCE, LVS, "lvs_sync_daemon_interface");
         announcements(all, VRRP_INSTANCE, "");
         partlyCarried(all, VRRP_INSTANCE, EXTRA_IF, "garp_extra_if", "vmac_garp_intvl");
         carried(all, VRRP_INSTANCE, "down-timer-adverts", "down_timer_adverts");
         leftOut(all, VRRP_INSTANCE, FIXED_TIMERS, "timer_expired_backup", "thread_timer_expired");
-        leftOut(all, VRRP_INSTANCE, "adverts of an equal owner are handled as RFC 9568 says", "owner_ignore_adverts");
+        leftOut(all, VRRP_INSTANCE, "advertisements from a second address owner are handled as specified in RFC 9568", "owner_ignore_adverts");
         leftOut(all, VRRP_INSTANCE, BUFFERS, "kernel_rx_buf_size");
     }
 
@@ -572,10 +585,10 @@ public final class Keywords {
     public static String explain(Block block, String name) {
         Optional<Keyword> known = find(block, name);
         if (known.isPresent() && known.get().outcome() == Outcome.LEFT_OUT) {
-            return "is left out: " + known.get().note();
+            return "is ignored: " + known.get().note();
         }
         if (isKnown(name)) {
-            return "does not belong here and is left out; its place is "
+            return "is not valid here and is ignored; it belongs in "
                     + named(name)
                             .map(Keyword::block)
                             .sorted()
@@ -583,7 +596,7 @@ public final class Keywords {
                             .map(Block::title)
                             .collect(Collectors.joining(" or "));
         }
-        return "is not a known keyword and is left out"
+        return "is not a known keyword and is ignored"
                 + Suggestions.didYouMean(name, NAMES.getOrDefault(block, List.of()));
     }
 }

@@ -23,7 +23,7 @@ final class AddressReader {
 
     private static final String ACCEPTED_ADDRESS = "a host address, as ADDRESS/PREFIX or ADDRESS";
     private static final String ACCEPTED_SCOPE = "global, site, link, host, nowhere, or a whole number 0..255";
-    private static final String ACCEPTED_BROADCAST = "an IPv4 address, or + or - for the last or first of its subnet";
+    private static final String ACCEPTED_BROADCAST = "an IPv4 address, or + or - for the last or first address of the subnet";
     private static final ValueType<String> LABEL =
             ValueType.matching("[^\\s\\p{Cc}\"'\\\\{}]{1,15}", "1..15 characters without spaces");
     private static final String IPV4_ONLY = "only with an IPv4 address";
@@ -56,7 +56,7 @@ final class AddressReader {
         // Accept 127.0.0.2 and the like: operators use them as placeholders when a hook moves the real address.
         boolean isPlaceholder = vip.address().toString().matches("127\\.(?!0\\.0\\.1$).*");
         if (!isPlaceholder && !NameRules.isHostAddress(vip.address())) {
-            throw new OutOfRangeException("the address of a host: not multicast, broadcast, localhost or 0.0.0.0");
+            throw new OutOfRangeException("a host address, not a multicast, broadcast or loopback address or 0.0.0.0");
         }
         return vip;
     }
@@ -130,7 +130,7 @@ final class AddressReader {
         }
         if (vip.prefixLength() > MAX_SUBNET_PREFIX) {
             report.addFault(
-                    FaultReason.CONFLICT, key, text, "a subnet, that is a prefix of at most /" + MAX_SUBNET_PREFIX);
+                    FaultReason.CONFLICT, key, text, "only with a prefix length of at most /" + MAX_SUBNET_PREFIX);
             return Optional.empty();
         }
         long hostMask = (1L << (Integer.SIZE - vip.prefixLength())) - 1;

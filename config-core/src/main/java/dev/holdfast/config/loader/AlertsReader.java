@@ -60,7 +60,7 @@ final class AlertsReader {
             report.addWarning(
                     ConfigWarning.WarningReason.SECRET_READABLE,
                     key,
-                    "every user of this host can read this secret; sudo chmod 600 " + position.file()
+                    "every user on this host can read this secret; run sudo chmod 600 " + position.file()
                             + " && sudo holdfast reload");
         }
         return new AlertsConfig(

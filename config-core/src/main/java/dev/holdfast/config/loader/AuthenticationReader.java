@@ -25,8 +25,8 @@ final class AuthenticationReader {
     // The ACCEPTED_ constants describe valid values in error messages.
     private static final String ACCEPTED_PASSWORD = "a password of at least one character";
     private static final String ACCEPTED_ID = "keys { ID { ... } } with an ID of 1..255";
-    private static final String ACCEPTED_KEYS = "keys { 1 { file = PATH } }, at least one";
-    private static final String ACCEPTED_SOURCE = "one of file, credential and secret";
+    private static final String ACCEPTED_KEYS = "at least one key, such as keys { 1 { file = PATH } }";
+    private static final String ACCEPTED_SOURCE = "exactly one of file, credential or secret";
 
     private static final int MAX_KEY_ID = 255;
     private static final ValueType<Duration> TIME_WINDOW = ValueType.durationInSteps(
@@ -109,7 +109,7 @@ final class AuthenticationReader {
                     FaultReason.CONFLICT,
                     section.path("type"),
                     "pass",
-                    "none or hmac, because VRRPv3 has no passwords; or version = 2");
+                    "none or hmac, because VRRPv3 does not support passwords; or set version = 2");
         }
         section.requirePresent("password", ACCEPTED_PASSWORD);
         password.filter(text -> text.getBytes(StandardCharsets.UTF_8).length > Authentication.Pass.LENGTH)
@@ -117,7 +117,7 @@ final class AuthenticationReader {
                         WarningReason.PASSWORD_CUT,
                         section.path("password"),
                         "only the first " + Authentication.Pass.LENGTH
-                                + " bytes of the password go on the wire, as with keepalived"));
+                                + " bytes of the password are used, as in keepalived"));
         return new Authentication.Pass(password.orElse(""));
     }
 

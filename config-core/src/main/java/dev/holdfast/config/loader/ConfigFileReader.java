@@ -46,7 +46,7 @@ public final class ConfigFileReader {
         } catch (NoSuchFileException e) {
             throw missingFileError(file);
         } catch (AccessDeniedException e) {
-            throw unreadable(file, "a file that this user may read");
+            throw unreadable(file, "a file that the current user can read");
         } catch (IOException e) {
             throw unreadable(file, "a readable file (" + e.getMessage() + ")");
         }

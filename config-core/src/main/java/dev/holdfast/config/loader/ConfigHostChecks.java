@@ -199,7 +199,7 @@ public final class ConfigHostChecks {
             warn(
                     WarningReason.SCRIPT_USES_KEEPALIVED,
                     "holdfast.vrrp.processes." + name,
-                    "looks for keepalived, which no longer runs; remove it");
+                    "checks for keepalived, which no longer runs; remove this tracker");
         }
     }
 
@@ -214,7 +214,7 @@ public final class ConfigHostChecks {
             warn(
                     WarningReason.INTERFACE_MISSING,
                     key,
-                    "this host has no interface " + name + " at the moment; the agent waits for it");
+                    "this host has no interface " + name + " at the moment; the agent will wait for it to appear");
         }
     }
 
@@ -223,7 +223,7 @@ public final class ConfigHostChecks {
                 .ifPresent(master -> warn(
                         WarningReason.INTERFACE_IS_PORT,
                         key,
-                        name + " is a port of " + master + ", which receives all its packets; write " + master));
+                        name + " is a port of " + master + ", which receives all its packets; set the interface to " + master));
     }
 
     private void checkAddressExists(String key, InetAddress address) {
@@ -240,7 +240,7 @@ public final class ConfigHostChecks {
         if (!host.hasFile(program)) {
             warn(WarningReason.SCRIPT_MISSING, key, "this host has no file " + program);
         } else if (!host.canExecute(program)) {
-            warn(WarningReason.SCRIPT_NOT_EXECUTABLE, key, program + " is not executable; chmod +x " + program);
+            warn(WarningReason.SCRIPT_NOT_EXECUTABLE, key, program + " is not executable; run chmod +x " + program);
         }
     }
 
@@ -260,31 +260,35 @@ public final class ConfigHostChecks {
 
     private void warnAboutForce(String key, String location, ScriptAnalysis analysis, ScriptRole role) {
         String problem =
-                location + " forces a new Swarm cluster, which destroys a healthy quorum that is electing a leader";
+                location + " forces a new Swarm cluster, which would destroy a healthy quorum during a leader election";
         if (scriptsMayForce || role == ScriptRole.CHECK) {
-            warn(WarningReason.SCRIPT_FORCES_SWARM, key, problem + "; remove it, and let Holdfast heal the Swarm");
+            warn(WarningReason.SCRIPT_FORCES_SWARM, key, problem + "; remove that command, and let Holdfast recover the quorum");
             return;
         }
         List<String> skippedPrograms = analysis.listOtherPrograms();
         warn(
                 WarningReason.SCRIPT_NOT_RUN,
                 key,
-                problem + ". Holdfast heals the Swarm itself, so this hook is not run. Nothing else in it runs either"
+                problem + ". Holdfast handles quorum recovery itself, so it skips this hook, including everything"
+                        + " else in it"
                         + (skippedPrograms.isEmpty() ? "" : ": " + String.join(", ", skippedPrograms))
-                        + ". Remove the force and the rest runs again; or allow it: holdfast.vrrp.scripts-may-force = true");
+                        + ". Remove that command to run the rest of the hook again, or allow it with"
+                        + " holdfast.vrrp.scripts-may-force = true");
     }
 
     private static String describeKeepalivedUse(ScriptAnalysis.KeepalivedUse use, ScriptRole role) {
         String howToReleaseAddress = role == ScriptRole.CHECK
-                ? "write `exit 1` instead, and track the script without a weight"
-                : "write `holdfast handover` instead, or track a check that ends with `exit 1`, without a weight";
+                ? "use `exit 1` instead, and track the script without a weight"
+                : "use `holdfast handover` instead, or track a check that ends with `exit 1`, without a weight";
         return switch (use) {
-            case STOPS -> "stops keepalived, which no longer moves the address; " + howToReleaseAddress;
+            case STOPS -> "stops keepalived, which no longer triggers a failover; " + howToReleaseAddress;
             case STARTS ->
-                "starts or reloads keepalived, which would fight Holdfast for the address; remove that. To give up the address, "
+                "starts or reloads keepalived, which would compete with Holdfast for the VIP; remove that command. To"
+                        + " release the VIP, "
                         + howToReleaseAddress;
             case QUERIES ->
-                "looks for keepalived, which no longer runs; remove that, or write `systemctl is-active holdfast`. The roles are in /run/holdfast/state";
+                "checks for keepalived, which no longer runs; remove that command, or use `systemctl is-active"
+                        + " holdfast`. The VRRP states are in /run/holdfast/state";
         };
     }
 

@@ -62,7 +62,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
      */
     public EffectiveSettings with(SettingKey key, String value) {
         return switch (key) {
-            case UNKNOWN -> throw new IllegalArgumentException("the running agent does not know that key");
+            case UNKNOWN -> throw new IllegalArgumentException("the running agent does not support this setting");
             case POLICY -> new EffectiveSettings(swarm.withMode(parsePolicy(value)), alerts, local);
             case WITNESSES -> new EffectiveSettings(swarm.withWitnesses(parseWitnesses(value)), alerts, local);
             case ALERTS -> {
@@ -107,7 +107,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
                     .toList();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "the witnesses must be " + SwarmReader.ACCEPTED_WITNESSES + "; put commas between them", e);
+                    "the witnesses must be " + SwarmReader.ACCEPTED_WITNESSES + "; separate them with commas", e);
         }
     }
 

@@ -20,7 +20,7 @@ import java.util.function.Function;
  */
 final class GroupReader {
     /** Describes a valid value in error messages. */
-    private static final String ACCEPTED_MEMBERS = "a list of the names of instances, at least one";
+    private static final String ACCEPTED_MEMBERS = "a list of one or more instance names";
 
     private final ConfigReport report;
     private final Map<String, InstanceConfig> instances = new LinkedHashMap<>();
@@ -65,7 +65,7 @@ final class GroupReader {
         for (ListItem<String> member : section.readList("members", ACCEPTED_MEMBERS, text -> text)) {
             String name = member.value();
             if (!instances.containsKey(name)) {
-                String knownNames = instances.isEmpty() ? "there is none" : String.join(", ", instances.keySet());
+                String knownNames = instances.isEmpty() ? "none is defined" : String.join(", ", instances.keySet());
                 report.addFault(
                         FaultReason.DANGLING_REFERENCE,
                         member.path(),
@@ -80,7 +80,7 @@ final class GroupReader {
                         FaultReason.DUPLICATE,
                         member.path(),
                         name,
-                        "each instance in one group; it is in " + otherGroup);
+                        "each instance in only one group; this one is already in " + otherGroup);
                 continue;
             }
             members.add(name);

@@ -120,7 +120,7 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
         try {
             resolved = directory.get().resolve(target);
         } catch (InvalidPathException e) {
-            throw includeError("include and the name of a file");
+            throw includeError("include followed by a file name");
         }
         List<Path> existingFiles =
                 listCandidates(resolved, target).stream().filter(Files::exists).toList();
@@ -145,7 +145,7 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
     private ConfigObject read(Path file) {
         if (depth == MAX_DEPTH || fileCount.incrementAndGet() > MAX_FILES) {
             throw includeError(
-                    "at most " + MAX_DEPTH + " nested files and " + MAX_FILES + " in total; does one include itself?");
+                    "at most " + MAX_DEPTH + " nested files and " + MAX_FILES + " in total; check whether a file includes itself");
         }
         String name = file.toString();
         ConfigSyntax syntax = SUFFIXES.entrySet().stream()

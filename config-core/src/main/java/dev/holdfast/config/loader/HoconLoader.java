@@ -119,7 +119,7 @@ public final class HoconLoader {
         ConfigObject root = parse(name, text, HoconIncluder.of(name, folder), ConfigResolveOptions.defaults());
         ConfigReport report = new ConfigReport(name);
         HoconSection top = HoconSection.root(report, root);
-        top.requirePresent("holdfast", "all keys inside holdfast { ... }; holdfast init writes a first configuration");
+        top.requirePresent("holdfast", "all keys inside holdfast { ... }; run holdfast init to create a configuration");
         HoconSection holdfast = top.section("holdfast");
         HoldfastConfig config = readConfig(holdfast, report);
         top.rejectUnknownKeys();
@@ -144,8 +144,8 @@ public final class HoconLoader {
                 forceLocation.ifPresent(location -> report.addFault(
                         FaultReason.CHECK_FORCES_SWARM,
                         key,
-                        "a check without the force in " + location + ", because Holdfast heals the Swarm itself;"
-                                + " or holdfast.vrrp.scripts-may-force = true"));
+                        "a check that does not force a new cluster in " + location + ", because Holdfast handles quorum recovery itself; or set"
+                                + " holdfast.vrrp.scripts-may-force = true"));
             }
         }
         report.throwIfFaulty();
@@ -248,7 +248,7 @@ public final class HoconLoader {
                     FaultReason.CONFLICT,
                     holdfast.path("swarm") + ".enabled",
                     "false",
-                    "true where an instance or a group tracks the Swarm");
+                    "true, because an instance or a group tracks the Swarm");
         }
         if (vrrpConfig.instances().isEmpty()) {
             report.addWarning(WarningReason.NO_INSTANCES, vrrp.path("instances"), "no virtual router is configured");

@@ -258,7 +258,7 @@ final class HoconSection {
     private String describeAlternatives(String unknownKey) {
         String validKeys = String.join(", ", knownKeys);
         Optional<String> hint = findKeyForKeepalivedKeyword(unknownKey)
-                .map(key -> "here it is " + key)
+                .map(key -> "the Holdfast equivalent is " + key)
                 .or(() -> Suggestions.closest(unknownKey, knownKeys).map(key -> "did you mean " + key + "?"));
         return hint.map(text -> text + " (" + validKeys + ")").orElse(validKeys);
     }

@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 final class HookReader {
     /** Describes a valid value in error messages. */
-    private static final String ACCEPTED_TIMEOUT = "off, or a time 1s..1d";
+    private static final String ACCEPTED_TIMEOUT = "off, or a duration 1s..1d";
 
     private static final Duration MIN_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration MAX_TIMEOUT = Duration.ofDays(1);

@@ -216,7 +216,8 @@ final class InstanceReader {
             report.addWarning(
                     WarningReason.MASTER_WITHOUT_PREEMPT,
                     section.path("initial-state"),
-                    "with preempt = false an instance can't start as master, because that would preempt; it starts as backup");
+                    "with preempt = false, the instance cannot start as MASTER, because that would preempt the"
+                            + " current MASTER; it starts as BACKUP");
             initialState = VrrpState.BACKUP;
         }
         builder.initialState(initialState)
@@ -265,8 +266,7 @@ final class InstanceReader {
                 FaultReason.DUPLICATE,
                 section.path("virtual-router-id"),
                 Integer.toString(spec.virtualRouterId()),
-                "one that no other instance of this family has on " + spec.interfaceName()
-                        + ", unless both have unicast peers and none in common; " + other.name() + " has it"));
+                "an ID that no other instance of this address family uses on " + spec.interfaceName() + ", unless both use unicast and have no peer in common; " + other.name() + " already uses it"));
     }
 
     private VrrpVersion readVersion(HoconSection section, int defaultVersion, IpFamily family) {
@@ -293,7 +293,7 @@ final class InstanceReader {
                         FaultReason.CONFLICT,
                         vip.path(),
                         vip.value().toString(),
-                        "addresses of one family; others belong in excluded-addresses or in an instance of their own");
+                        "addresses of one family; put the others in excluded-addresses or in a separate instance");
             }
         }
         int max = family == IpFamily.IPV4 ? MAX_IPV4_ADDRESSES : MAX_IPV6_ADDRESSES;
@@ -302,12 +302,12 @@ final class InstanceReader {
                     FaultReason.OUT_OF_RANGE,
                     key,
                     addresses.size() + " addresses",
-                    "1.." + max + "; others belong in excluded-addresses");
+                    "1.." + max + "; put the others in excluded-addresses");
         }
         // Like keepalived, allow VRRPv2 without addresses: all may be excluded, or a hook moves a cloud address.
         boolean empty = section.isEmptyList("addresses");
         if (empty && version == VrrpVersion.V3) {
-            report.addFault(FaultReason.OUT_OF_RANGE, key, "[]", "at least one address (none only in version 2)");
+            report.addFault(FaultReason.OUT_OF_RANGE, key, "[]", "at least one address (only version 2 allows an empty list)");
         }
     }
 
@@ -323,7 +323,7 @@ final class InstanceReader {
                     vip.path(),
                     vip.value().toString(),
                     "each address once; " + (owner.equals(section.path()) ? "this instance" : owner)
-                            + " has it already, so two hosts could hold it at once");
+                            + " already has it, so two hosts could own it at the same time");
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  */
 final class NameRules {
     /** Describes a valid interface name in error messages. */
-    static final String ACCEPTED_INTERFACE = "the name of a network interface, 1..15 characters without spaces and /";
+    static final String ACCEPTED_INTERFACE = "the name of a network interface, 1..15 characters without spaces or /";
 
     static final ValueType<String> USER =
             ValueType.matching("\\w[\\w.@-]{0,255}\\$?(:\\w[\\w.@-]{0,255})?", "the name of a user, or \"USER:GROUP\"");

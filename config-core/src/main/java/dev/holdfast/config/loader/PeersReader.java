@@ -19,10 +19,9 @@ import java.util.Set;
 final class PeersReader {
     // The ACCEPTED_ constants describe valid values in error messages.
     private static final String ACCEPTED_SEEDS =
-            "a list of members' own addresses, each ADDRESS or ADDRESS:PORT with a literal"
-                    + " address, and none a virtual address";
+            "a list of the members' own IP addresses (not VIPs or hostnames), each ADDRESS or ADDRESS:PORT";
     private static final String ACCEPTED_OTHER_SECRETS =
-            "a list of { file = PATH } or { credential = NAME }, 3 at most";
+            "a list of at most 3 items, each { file = PATH } or { credential = NAME }";
     private static final int MAX_OTHER_SECRETS = 3;
 
     /** Replaces an unreadable secret when a configuration is only validated. */
@@ -45,7 +44,7 @@ final class PeersReader {
                 peers.read("sign-adverts", ValueType.oneOf(HoldfastConfig.SignAdverts.class));
         if (!peers.has("secret") && signAdverts == HoldfastConfig.SignAdverts.ALWAYS) {
             report.addFault(
-                    FaultReason.MISSING, peers.path("secret"), "secret { file = PATH }, to sign the adverts with");
+                    FaultReason.MISSING, peers.path("secret"), "secret { file = PATH }, which is needed to sign advertisements");
         }
         long distinctKeyIds =
                 secrets.stream().map(ClusterSecret::advertKeyId).distinct().count();
@@ -53,7 +52,8 @@ final class PeersReader {
             report.addFault(
                     FaultReason.CONFLICT,
                     peers.path("other-secrets"),
-                    "another new token: by chance, two of these give the adverts' keys the same id");
+                    "a different new token, because two of these tokens happen to produce the same key ID for signing"
+                            + " advertisements");
         }
         peers.rejectUnknownKeys();
         return new PeersConfig(listen, secrets, seeds, signAdverts);

@@ -50,13 +50,13 @@ final class PriorityReader {
             report.addWarning(
                     WarningReason.EQUAL_PRIORITIES,
                     instance.path("priorities"),
-                    "two nodes have the same priority; which of them is MASTER then depends on their addresses");
+                    "two hosts have the same priority, so their IP addresses decide which of them becomes MASTER");
         }
         if (!byNode.containsKey(node)) {
             report.addWarning(
                     WarningReason.NODE_WITHOUT_PRIORITY,
                     instance.path("priorities"),
-                    "this node, " + node + ", is not one of " + String.join(", ", byNode.keySet())
+                    "this host, " + node + ", is not one of " + String.join(", ", byNode.keySet())
                             + "; its priority is " + defaultPriority);
         }
         return byNode.getOrDefault(node, defaultPriority);
@@ -89,7 +89,7 @@ final class PriorityReader {
         explanation.ifPresent(text -> report.addWarning(
                 WarningReason.WEIGHT_TOO_SMALL,
                 instance.path("priorities"),
-                "a failed check can never move the address: " + text));
+                "a failed check can never trigger a failover: " + text));
     }
 
     /** Returns the host names in the {@code priorities} maps of all instances. */

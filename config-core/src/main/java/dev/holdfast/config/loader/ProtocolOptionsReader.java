@@ -14,7 +14,7 @@ import dev.holdfast.vrrp.wire.Authentication;
  * the RFCs.
  */
 final class ProtocolOptionsReader {
-    private static final String STRICT_MODE_SUFFIX = ", because strict is on";
+    private static final String STRICT_MODE_SUFFIX = ", because strict mode is on";
 
     private final ConfigReport report;
 

@@ -72,7 +72,7 @@ final class SecretFileReader {
         Optional<String> credential = section.readOptional("credential", ACCEPTED_CREDENTIAL, text -> text);
         section.rejectUnknownKeys();
         if (file.isPresent() == credential.isPresent()) {
-            report.addFault(FaultReason.CONFLICT, section.path(), "one of file and credential");
+            report.addFault(FaultReason.CONFLICT, section.path(), "either file or credential, but not both");
             return Optional.empty();
         }
         return Optional.of(location(section, file, credential));
@@ -107,7 +107,7 @@ final class SecretFileReader {
                 report.addWarning(
                         WarningReason.KEY_MISSING,
                         location.key(),
-                        location.name() + " can't be read here, and without it the agent does not start; accepted: "
+                        location.name() + " cannot be read here, and the agent will not start without it; accepted: "
                                 + e.accepted);
                 return Optional.of(placeholder);
             }

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  */
 final class SocketAddresses {
     /** Describes a valid value in error messages. */
-    static final String ACCEPTED_LISTEN = "ADDRESS:PORT with a literal address and a port 1..65535";
+    static final String ACCEPTED_LISTEN = "ADDRESS:PORT with an IP address and a port 1..65535";
 
     static final int MAX_PORT = 65_535;
 

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  */
 final class SwarmReader {
     /** Describes a valid value in error messages. */
-    static final String ACCEPTED_WITNESSES = "a list, each item " + Witness.ACCEPTED + ", and none a virtual address";
+    static final String ACCEPTED_WITNESSES = "a list, each item " + Witness.ACCEPTED + ", but not a VIP";
 
     private static final Duration MIN_HOLD = Duration.ofMillis(100);
     private static final Duration MIN_BACKOFF = HealConfig.defaults().backoffMin();
@@ -54,7 +54,7 @@ final class SwarmReader {
         Optional<URI> configured = swarm.readOptional("docker-host", acceptedHost, SwarmReader::parseDockerHost);
         URI dockerHost = configured.orElseGet(() -> readDockerHostFromEnvironment(swarm, acceptedHost));
 
-        String acceptedAddress = "an address of this host itself, never a virtual address";
+        String acceptedAddress = "one of this host's own IP addresses, not a VIP";
         Optional<InetAddress> advertise = swarm.readOptional(
                 "advertise-address",
                 acceptedAddress,

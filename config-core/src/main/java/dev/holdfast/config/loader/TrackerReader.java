@@ -58,10 +58,10 @@ final class TrackerReader {
     private static final String ACCEPTED_ENDPOINT = "HOST:PORT with a port 1..65535; IPv6 as [ADDRESS]:PORT";
     private static final String ACCEPTED_DNS = "a name to look up: NAME, NAME@SERVER or NAME@SERVER:PORT";
     private static final int MAX_DNS_NAME = 253;
-    private static final String ACCEPTED_STATUS = "a status 100..599, or two of them as 200..399";
+    private static final String ACCEPTED_STATUS = "a status 100..599, or a range such as 200..399";
     private static final String ACCEPTED_PATH = "the absolute path of a file";
     private static final String ACCEPTED_PROCESS =
-            "a process's name, and parameters if they matter: one string or a list of words";
+            "a process name, optionally with arguments, as one string or a list of words";
 
     private final ConfigReport report;
     private final boolean swarmEnabled;
@@ -147,7 +147,7 @@ final class TrackerReader {
         List<String> targetKeys =
                 Stream.of("http", "tcp", "dns").filter(section::has).toList();
         if (targetKeys.size() > 1) {
-            report.addFault(FaultReason.CONFLICT, section.path(targetKeys.getLast()), "only one of http, tcp and dns");
+            report.addFault(FaultReason.CONFLICT, section.path(targetKeys.getLast()), "only one of http, tcp or dns");
         } else if (targetKeys.isEmpty()) {
             report.addFault(
                     FaultReason.MISSING, section.path("http"), ACCEPTED_URL + "; or tcp = HOST:PORT; or dns = NAME");
@@ -311,7 +311,7 @@ final class TrackerReader {
                     .filter(candidate -> candidate.name().equals(reference.name()))
                     .findFirst();
             if (definition.isEmpty()) {
-                String knownNames = names.isEmpty() ? "there is none" : String.join(", ", names);
+                String knownNames = names.isEmpty() ? "none is defined" : String.join(", ", names);
                 String accepted =
                         "the name of a " + kind.label() + " under holdfast.vrrp." + kind.key() + " (" + knownNames
                                 + ")"

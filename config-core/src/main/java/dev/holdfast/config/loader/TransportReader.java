@@ -18,10 +18,10 @@ import java.util.Set;
 final class TransportReader {
     // The ACCEPTED_ constants describe valid values in error messages.
     private static final String ACCEPTED_SOURCE =
-            "an address of this host that is not virtual, in the same family as the virtual addresses";
+            "one of this host's own IP addresses (not a VIP), in the same address family as the VIPs";
     private static final String ACCEPTED_PEER =
-            "a list of the other routers' addresses, in the same family as the virtual"
-                    + " addresses, or of { address = ADDRESS, min-ttl = 0..255, max-ttl = 0..255 }";
+            "a list of the other routers' addresses, in the same address family as the VIPs, or of { address ="
+                    + " ADDRESS, min-ttl = 0..255, max-ttl = 0..255 }";
     private static final String ACCEPTED_GROUP =
             "a multicast group: 224.0.0.0/4, or ff02::/16 and other link-local groups (ffX2::/16)";
     private static final int MAX_HOP_LIMIT = 255;
@@ -86,7 +86,8 @@ final class TransportReader {
             report.addWarning(
                     WarningReason.NO_PEERS,
                     section.path("peers"),
-                    "unicast without peers: the instance stays unicast, receives no adverts and becomes MASTER");
+                    "no unicast peers are listed, so the instance receives no advertisements and always"
+                            + " becomes MASTER");
         }
         return new Transport.Unicast(source, ListItem.values(peers), hopLimit, peersOnly, oldChecksum);
     }
@@ -126,7 +127,7 @@ final class TransportReader {
         boolean linkLocal =
                 family == IpFamily.IPV4 || ((group.high() >>> IPV6_SCOPE_SHIFT) & 0xF) == IPV6_SCOPE_LINK_LOCAL;
         if (group.family() != family || !group.isMulticast() || !linkLocal) {
-            throw new OutOfRangeException(ACCEPTED_GROUP + ", in the same family as the virtual addresses");
+            throw new OutOfRangeException(ACCEPTED_GROUP + ", in the same address family as the VIPs");
         }
         return group;
     }

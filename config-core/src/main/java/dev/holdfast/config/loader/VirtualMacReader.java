@@ -48,7 +48,7 @@ final class VirtualMacReader {
                 .orElse(defaultTransmit(transport));
         options.rejectUnknownKeys();
         if (transport instanceof Transport.Unicast && transmit == Transmit.VIRTUAL) {
-            report.addFault(FaultReason.CONFLICT, options.path("transmit"), "virtual", "base, for unicast adverts");
+            report.addFault(FaultReason.CONFLICT, options.path("transmit"), "virtual", "base, because the instance uses unicast");
         }
         name.ifPresent(interfaceName -> {
             String otherInstance = instanceByInterface.putIfAbsent(interfaceName, instance);
@@ -57,7 +57,7 @@ final class VirtualMacReader {
                         FaultReason.DUPLICATE,
                         options.path("name"),
                         interfaceName,
-                        "a name that no other virtual MAC has; " + otherInstance + " has it");
+                        "a name that no other virtual MAC uses; " + otherInstance + " already uses it");
             }
         });
         return Optional.of(new VirtualMac(

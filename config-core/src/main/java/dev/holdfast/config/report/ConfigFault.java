@@ -44,27 +44,27 @@ public record ConfigFault(
     /** The kind of a configuration error. */
     public enum FaultReason {
         /** The file is missing, unreadable, too large, or not text. */
-        UNREADABLE("can't be read"),
+        UNREADABLE("cannot be read"),
         /** The text does not follow the file format. */
-        SYNTAX("is not well-formed"),
+        SYNTAX("has a syntax error"),
         /** The key does not exist, usually because of a typo. */
-        UNKNOWN_KEY("is not a key"),
+        UNKNOWN_KEY("is not a known key"),
         /** A required key is missing. */
         MISSING("is missing"),
         /** The value has the wrong type, such as a list instead of a number. */
         WRONG_TYPE("has the wrong type"),
         /** The value has the right type but cannot be parsed. */
-        MALFORMED("is not understood"),
+        MALFORMED("is malformed"),
         /** The value is well-formed but not among the accepted values. */
         OUT_OF_RANGE("is not accepted"),
         /** The value is valid by itself but conflicts with another key. */
-        CONFLICT("contradicts another key"),
+        CONFLICT("conflicts with another setting"),
         /** A value that must be unique occurs twice. */
-        DUPLICATE("is there twice"),
+        DUPLICATE("is a duplicate"),
         /** A check script runs {@code docker swarm init --force-new-cluster} although Holdfast heals the Swarm. */
         CHECK_FORCES_SWARM("forces a new Swarm cluster"),
         /** The value refers to a name that is not defined. */
-        DANGLING_REFERENCE("refers to nothing");
+        DANGLING_REFERENCE("is not defined");
 
         private final String phrase;
 

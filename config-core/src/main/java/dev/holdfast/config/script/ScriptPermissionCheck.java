@@ -51,7 +51,7 @@ public final class ScriptPermissionCheck {
             for (Path component = executable.get().toRealPath(); component != null; component = component.getParent()) {
                 if (!mayExecute(component, runAs)) {
                     return Optional.of(
-                            userName + " may not execute " + program + "; check the permissions of " + component);
+                            userName + " is not allowed to execute " + program + "; check the permissions of " + component);
                 }
             }
         } catch (IOException | InvalidPathException e) {

@@ -68,7 +68,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
 
     /** Describes the problem, and whether the program still runs as root under the given policy. */
     public String describeConsequence(ScriptWritePolicy policy) {
-        return description + (policy.permits(writers) ? ", which runs as root" : ", so it does not run as root");
+        return description + (policy.permits(writers) ? ", which runs as root" : ", so it is not run as root");
     }
 
     /** Returns the unsafe path that the most users can change; empty if only root can change what the command runs. */
@@ -220,7 +220,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
                 missing,
                 ScriptWritePolicy.EVERYBODY,
                 missing + " does not exist, and any user can create it",
-                "keep programs where only root can write"));
+                "keep scripts in a directory that only root can write to"));
     }
 
     private static Optional<UnsafeScriptPath> checkPermissions(Path path) throws IOException {
@@ -240,7 +240,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
                         path,
                         ScriptWritePolicy.EVERYBODY,
                         "any user could have created " + path + ", and it belongs to " + owner,
-                        "keep programs where only root can write"));
+                        "keep scripts in a directory that only root can write to"));
             }
             if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
                 // Do not suggest chown: this may be a home directory or a program's data directory.
@@ -248,7 +248,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
                         path,
                         ScriptWritePolicy.GROUP,
                         "the user " + owner + " can change " + path,
-                        "keep programs where only root can write, such as /usr/local/bin"));
+                        "keep scripts in a directory that only root can write to, such as /usr/local/bin"));
             }
             return writableBy(path, ScriptWritePolicy.GROUP, "the user " + owner, "chown -h root ");
         }

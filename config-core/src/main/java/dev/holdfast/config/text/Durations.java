@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 /** Parses and formats the durations of a configuration, in HOCON's syntax: {@code 100ms}, {@code 30 seconds}. */
 public final class Durations {
     /** Describes a valid duration in error messages. */
-    public static final String ACCEPTED = "a time with its unit (ms, s, m, h or d), such as 100ms, 1.5s or 10m";
+    public static final String ACCEPTED = "a duration with a unit (ms, s, m, h or d), such as 100ms, 1.5s or 10m";
 
     private static final Pattern NUMBER_WITH_UNIT =
             Pattern.compile("(?<whole>\\d{1,18})(?:\\.(?<fraction>\\d{1,9}))?\\h*(?<unit>[a-z]+)");

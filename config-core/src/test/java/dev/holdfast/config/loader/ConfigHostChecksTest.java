@@ -235,8 +235,8 @@ class ConfigHostChecksTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             script-writers = group | /bin/open.sh                             | the user ann can change it, which runs as root; chown root it
-            script-writers = root  | /bin/open.sh                             | the user ann can change it, so it does not run as root; chown root it
-            script-writers = root  | { command = /bin/open.sh, user = root }  | the user ann can change it, so it does not run as root; chown root it
+            script-writers = root  | /bin/open.sh                             | the user ann can change it, so it is not run as root; chown root it
+            script-writers = root  | { command = /bin/open.sh, user = root }  | the user ann can change it, so it is not run as root; chown root it
             script-writers = root  | { command = /bin/open.sh, user = ann }   |
             script-writers = root  | { command = /bin/open.sh, user = bob }   | this host has no user bob
             """)

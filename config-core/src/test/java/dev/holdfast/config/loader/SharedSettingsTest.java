@@ -112,7 +112,8 @@ class SharedSettingsTest {
                         .webhook())
                 .isEmpty();
         assertThatThrownBy(() -> EffectiveSettings.parseSharedAlertUrl(url))
-                .hasMessage("only alerts.url in a host's own file may name loopback or Docker's ports (2375 to 2377)");
+                .hasMessage("a loopback address or one of Docker's ports (2375 to 2377) is allowed only in alerts.url"
+                        + " in a host's own configuration file");
     }
 
     @Test

@@ -83,7 +83,7 @@ final class KnownDifferences {
             "a value, not a block", "a { too many ends a block too early there, and most of an instance may be lost",
             "so two hosts could hold it at once", "two instances have the same address",
             "auth_type = AH", "two hosts would hold them",
-            "an address of this host that is not virtual, in the same family as the virtual addresses",
+            "one of this host's own IP addresses (not a VIP), in the same address family as the VIPs",
                     "it can't be sent from before it is held");
 
     private KnownDifferences() {}

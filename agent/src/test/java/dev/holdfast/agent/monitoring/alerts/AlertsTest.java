@@ -175,7 +175,8 @@ class AlertsTest {
 
         assertThat(AlertSender.send(shared, message("x"), TIMEOUT).orElseThrow())
                 .hasToString(
-                        "only alerts.url in a host's own file may name loopback or Docker's ports (2375 to 2377) [restricted]");
+                        "a loopback address or one of Docker's ports (2375 to 2377) is allowed only in alerts.url in"
+                                + " a host's own configuration file [restricted]");
         assertThat(AlertSender.probe(shared, TIMEOUT)).isEqualTo(AlertSender.send(shared, message("x"), TIMEOUT));
         assertThat(requests).isEmpty();
     }
