@@ -71,7 +71,8 @@ final class AddressSection {
             List<Entry> rest = entries.subList(capacity, entries.size());
             diagnostics.warnSurprise(
                     rest.getFirst().source(),
-                    "this address and those below are held and not advertised, as in keepalived: an advert has room for "
+                    "this address and the following ones are assigned but not advertised, as in keepalived: an"
+                            + " advertisement only has room for "
                             + capacity);
             excluded.entries.addAll(0, rest);
             rest.clear();
@@ -93,7 +94,7 @@ final class AddressSection {
             Optional<String> fault = whySkipped(line.keyword(), words);
             if (fault.isPresent()) {
                 diagnostics.warnSurprise(
-                        source, "nobody holds " + line.keyword() + ", as in keepalived: " + fault.get());
+                        source, line.keyword() + " is ignored, as in keepalived: " + fault.get());
                 continue;
             }
             Map<String, String> options = new LinkedHashMap<>();
@@ -118,7 +119,7 @@ final class AddressSection {
             return Optional.of("its broadcast address is not valid");
         }
         if (oneFamily && !entries.isEmpty() && isIpv6() != (family == IpFamily.IPV6)) {
-            return Optional.of("the first address is of the other family");
+            return Optional.of("its address family differs from that of the first address");
         }
         if (family == IpFamily.IPV6 && (words.contains("brd") || words.contains("broadcast"))) {
             return Optional.of("IPv6 has no broadcast address");
@@ -207,8 +208,8 @@ final class AddressSection {
                     diagnostics.notCarried(
                             at,
                             label,
-                            "nobody holds " + flag
-                                    + ": only the first address of a line counts, as in keepalived; give it a line of its own");
+                            flag + " is ignored, as in keepalived: only the first address on a line is used; put it"
+                                    + " on its own line");
                 } else {
                     leftOut(at, label, flag);
                 }
@@ -239,7 +240,7 @@ final class AddressSection {
             if (!options.containsKey("device") && options.remove("track") != null) {
                 diagnostics.notCarried(
                         entry.source(),
-                        "no_track without dev is not supported: an address that vanishes is always put back");
+                        "no_track without dev is not supported: a VIP that disappears is always restored");
             }
             // A repeated address is advertised again, with the options of its first line.
             String text = rendered(entry.address(), options);

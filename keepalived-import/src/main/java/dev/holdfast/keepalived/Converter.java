@@ -135,7 +135,8 @@ final class Converter implements TrackerAndRuleLookup {
         omissions.put(block.at(), block.keyword());
         diagnostics.warnSurprise(
                 new Source(block.at(), block.keyword()),
-                "is left out, so this host loses these when keepalived stops; move them to its network configuration: "
+                "is ignored, so this host will lose these entries when keepalived stops; move them to the host's"
+                        + " network configuration: "
                         + String.join(", ", entries));
         if (block.keyword().equals("static_rules")) {
             for (String entry : entries) {
@@ -157,7 +158,7 @@ final class Converter implements TrackerAndRuleLookup {
             Keywords.blockOf(keyword)
                     .flatMap(block -> Keywords.find(block, inner.keyword()))
                     .ifPresent(known -> diagnostics.notCarried(
-                            inner.at(), keyword + ": " + known.name(), "is left out with its block"));
+                            inner.at(), keyword + ": " + known.name(), "is ignored along with its block"));
         }
     }
 
@@ -175,7 +176,7 @@ final class Converter implements TrackerAndRuleLookup {
             return Optional.empty();
         }
         if (names > 1) {
-            diagnostics.notCarried(statement.at(), keyword, "more than one name; those after the first are left out");
+            diagnostics.notCarried(statement.at(), keyword, "has more than one name; only the first is used");
         }
         String original = statement.arguments().getFirst().text();
         String name = ValueParser.name(original);
@@ -183,7 +184,7 @@ final class Converter implements TrackerAndRuleLookup {
             diagnostics.notCarried(
                     statement.at(),
                     keyword,
-                    "the name \"" + original + "\": it is called " + name + " here, for hooks too");
+                    "the name \"" + original + "\" is changed to " + name + ", which is also the name that hooks receive");
         }
         return Optional.of(name);
     }
@@ -220,7 +221,7 @@ final class Converter implements TrackerAndRuleLookup {
                     if (fifo.isEmpty()) {
                         fifo = values.string(statement, label);
                     } else {
-                        diagnostics.notCarried(statement.at(), label, "there is one FIFO, that of vrrp_notify_fifo");
+                        diagnostics.notCarried(statement.at(), label, "only one FIFO is supported, so vrrp_notify_fifo is used");
                     }
                 }
                 case "router_id" -> {
@@ -228,7 +229,8 @@ final class Converter implements TrackerAndRuleLookup {
                     diagnostics.notCarried(
                             statement.at(),
                             label,
-                            "is only a label in keepalived, often the same on all nodes; set holdfast.node to name this one");
+                            "is only a label in keepalived, and is often the same on all hosts; set holdfast.node to"
+                                    + " name this host");
                 }
                 default -> {
                     if (readGarpOption(statement, label)) {
@@ -312,7 +314,7 @@ final class Converter implements TrackerAndRuleLookup {
                 .flatMap(line -> line.inner().stream())
                 .map(Statement::keyword)
                 .collect(Collectors.joining(", "));
-        return addresses.isEmpty() ? "" : "; this host will not hold " + addresses;
+        return addresses.isEmpty() ? "" : "; this host will never own " + addresses;
     }
 
     private HoconWriter write() {
@@ -326,21 +328,21 @@ final class Converter implements TrackerAndRuleLookup {
                 groups.values().stream()
                         .filter(group -> group.has(name))
                         .forEach(group -> group.clearWeights(name + " has priority 255, which never changes"));
-                instance.ignoreWeights("it has a weight, and priority 255 never changes");
+                instance.ignoreWeights("it has a weight, but priority 255 never changes");
             } else if (groups.values().stream().anyMatch(group -> group.ignoresWeightsOf(name))) {
-                instance.ignoreWeights("it has a weight, and in a sync group weights need sync_group_tracking_weight");
+                instance.ignoreWeights("it has a weight, but weights in a sync group require sync_group_tracking_weight");
             }
         });
         HoconWriter writer = new HoconWriter();
-        writer.comment("Made from a keepalived.conf. Line numbers are those of the original.");
+        writer.comment("Converted from a keepalived.conf. Line numbers refer to the original file.");
         if (!linesForOtherHosts.isEmpty()) {
-            writer.comment("Made for the host " + context.configId() + "; skipped lines for other hosts: "
+            writer.comment("Converted for the host " + context.configId() + "; skipped lines for other hosts: "
                     + linesForOtherHosts.stream().map(diagnostics::where).collect(Collectors.joining(", ")));
         }
         diagnostics.commentOmissions(writer, omissions);
         writer.open("holdfast");
         routerId.ifPresent(label -> {
-            writer.comment("keepalived's router_id is a label; here a node is called by its host name, unless:");
+            writer.comment("keepalived's router_id is only a label. Holdfast uses the hostname, unless you set:");
             writer.comment("node = " + HoconWriter.quote(label));
         });
         writer.open("vrrp");
@@ -362,7 +364,7 @@ final class Converter implements TrackerAndRuleLookup {
         });
         writer.close();
         writer.comment(
-                "Swarm healing has no line in keepalived.conf. It is on, by default with the guarded policy; to turn it off:");
+                "Swarm self-healing is enabled by default, with the guarded policy. To disable it, set:");
         writer.comment("swarm.enabled = false");
         writer.close();
         return writer;
@@ -376,7 +378,7 @@ final class Converter implements TrackerAndRuleLookup {
         if (scriptWriters.isPresent()) {
             writer.put("script-writers", scriptWriters.get());
         } else if (runsScripts) {
-            writer.comment("as keepalived without enable_script_security; better: root");
+            writer.comment("This matches keepalived without enable_script_security. The value root is safer.");
             writer.put(
                     "script-writers", new Item("everybody", new Source(Position.of(file), "enable_script_security")));
         }

@@ -110,7 +110,7 @@ final class Diagnostics {
 
     /** Writes a comment for each keyword that was left out. */
     void commentOmissions(HoconWriter writer, Map<Position, String> omissions) {
-        omissions.forEach((at, keyword) -> writer.comment("Left out: " + keyword + " (" + where(at) + ")"));
+        omissions.forEach((at, keyword) -> writer.comment("Not converted: " + keyword + " (" + where(at) + ")"));
     }
 
     private static Optional<String> sanitizeIfPresent(String text) {

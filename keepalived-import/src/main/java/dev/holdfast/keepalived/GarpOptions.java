@@ -112,7 +112,7 @@ final class GarpOptions {
         if (!item.rendered().equals("0") || key.startsWith("lower-priority")) {
             return item;
         }
-        diagnostics.notCarried(item.source(), "0 means 1 in keepalived; it is 1");
+        diagnostics.notCarried(item.source(), "0 is treated as 1, as in keepalived");
         return new Item("1", item.source());
     }
 

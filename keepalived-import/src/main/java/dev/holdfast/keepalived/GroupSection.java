@@ -80,13 +80,13 @@ final class GroupSection extends NamedSection {
             if (!wasUngrouped) {
                 diagnostics.warnSurprise(
                         member.source(),
-                        instance + (instances.contains(instance) ? " is in a group already" : " is not an instance")
-                                + " and is left out, as in keepalived");
+                        instance + (instances.contains(instance) ? " is already in a group" : " is not an instance")
+                                + " and is ignored, as in keepalived");
             }
             return !wasUngrouped;
         });
         if (members.isEmpty()) {
-            diagnostics.warnSurprise(header, "has no member and is ignored, as in keepalived");
+            diagnostics.warnSurprise(header, "has no members and is ignored, as in keepalived");
         }
         return !members.isEmpty();
     }
@@ -109,7 +109,7 @@ final class GroupSection extends NamedSection {
         open(writer);
         writer.putListIfAny("members", members);
         writer.putIfSet("notify-priority-changes", priorityChanges);
-        tracks.write(writer, "the addresses of its members");
+        tracks.write(writer, "the VIPs of its members");
         hooks.write(writer);
         writer.close();
     }

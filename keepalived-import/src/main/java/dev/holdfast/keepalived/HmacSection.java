@@ -75,7 +75,7 @@ final class HmacSection {
         if (settings.containsKey("active-key")) {
             return true;
         }
-        diagnostics.notCarried(source, "without an active_key keepalived ignores it; adverts are not signed");
+        diagnostics.notCarried(source, "is ignored without an active_key, as in keepalived, so advertisements are not signed");
         return false;
     }
 

@@ -58,7 +58,7 @@ final class IncludeFiles {
         String keyword = "include" + strictness;
         Optional<Path> folder = folder(name);
         if (context.files().isEmpty() || folder.isEmpty()) {
-            diagnostics.notCarried(at, keyword, "what it includes is left out, because this text is not from a file");
+            diagnostics.notCarried(at, keyword, "is ignored, because this configuration was not read from a file");
             return;
         }
         for (String alternative : alternatives(pattern, limit)) {
@@ -78,7 +78,7 @@ final class IncludeFiles {
                             at,
                             keyword,
                             path
-                                    + " is left out, as in keepalived, because it is executable; use chmod -x to include it");
+                                    + " is skipped, as in keepalived, because it is executable; use chmod -x to include it");
                 } else {
                     include(at, keyword, path, context.files().get());
                 }
@@ -123,7 +123,7 @@ final class IncludeFiles {
         }
         if (includeStack.contains(real)) {
             diagnostics.fault(
-                    FaultReason.MALFORMED, at, keyword, path.toString(), "a file that does not lead back to itself");
+                    FaultReason.MALFORMED, at, keyword, path.toString(), "a file that does not include itself, directly or indirectly");
             return;
         }
         if (includeStack.size() > MAX_DEPTH || ++files > MAX_FILES) {
@@ -132,7 +132,7 @@ final class IncludeFiles {
                     at,
                     keyword,
                     path.toString(),
-                    "at most " + MAX_DEPTH + " files inside each other and " + MAX_FILES + " in all");
+                    "at most " + MAX_DEPTH + " nested files and " + MAX_FILES + " in total");
             return;
         }
         includeStack.push(real);

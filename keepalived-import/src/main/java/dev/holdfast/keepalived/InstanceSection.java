@@ -130,7 +130,7 @@ final class InstanceSection extends NamedSection {
         Item before = settings.get("version");
         String ignored = version.rendered() + " is ignored, as in keepalived: ";
         if (addresses.isIpv6() && version.rendered().equals("2")) {
-            diagnostics.warnSurprise(version.source(), ignored + "IPv6 has version 3");
+            diagnostics.warnSurprise(version.source(), ignored + "IPv6 requires version 3");
         } else if (before != null && !before.rendered().equals(version.rendered())) {
             diagnostics.warnSurprise(version.source(), ignored + before.rendered() + " is set above");
         } else {
@@ -159,7 +159,7 @@ final class InstanceSection extends NamedSection {
         List<String> all =
                 Stream.concat(addresses.addresses(), excluded.addresses()).toList();
         return switch (all.size()) {
-            case 0 -> "its addresses";
+            case 0 -> "its VIPs";
             case 1 -> all.getFirst();
             default -> all.getFirst() + " and " + (all.size() - 1) + " more";
         };
@@ -170,7 +170,7 @@ final class InstanceSection extends NamedSection {
             return Optional.empty();
         }
         if (!statement.arguments().isEmpty()) {
-            diagnostics.notCarried(statement.at(), label, "takes no value; what follows is left out");
+            diagnostics.notCarried(statement.at(), label, "takes no value; the rest of the line is ignored");
         }
         return Optional.of(new Item(value, source));
     }
@@ -254,8 +254,9 @@ final class InstanceSection extends NamedSection {
                             item.source().position(),
                             item.source().label(),
                             "off",
-                            "no such line: keepalived up to 2.2.8 reads it as on and ignores the password of "
-                                    + header.label() + ", so that two hosts would hold " + addressesText()));
+                            "a file without this line, because keepalived 2.2.8 and earlier read it as on and ignore"
+                                    + " the password of "
+                                    + header.label() + ", so two hosts would own " + addressesText()));
         }
 
         open(writer);
@@ -268,7 +269,7 @@ final class InstanceSection extends NamedSection {
         addresses.overflowInto(excluded);
         writer.putList("addresses", addresses.items());
         if (addresses.isEmpty() && excluded.isEmpty()) {
-            diagnostics.warnSurprise(header, "holds no address, as in keepalived; a hook may move one");
+            diagnostics.warnSurprise(header, "has no VIP, as in keepalived; only its hooks can move an address");
         }
         writer.putListIfAny("excluded-addresses", excluded.items());
         writer.putListIfAny("routes", routes.items());
@@ -312,8 +313,8 @@ final class InstanceSection extends NamedSection {
                     header.position(),
                     header.label() + ": interface",
                     "",
-                    "the interface on which the peers' adverts arrive. Holdfast listens on only one;"
-                            + " with a wrong guess, two hosts would hold " + addressesText());
+                    "the interface on which the peers' advertisements arrive. Holdfast listens on a single interface,"
+                            + " and if it guessed the wrong one, two hosts would own " + addressesText());
         }
         if (isV3 && addresses.isEmpty()) {
             diagnostics.fault(
@@ -321,8 +322,8 @@ final class InstanceSection extends NamedSection {
                     header.position(),
                     header.label() + ": virtual_ipaddress",
                     "",
-                    "an address, or version 2, on all hosts. Holdfast drops version 3 adverts without an address,"
-                            + " so two hosts would be MASTER");
+                    "an address, or version 2, on all hosts. Holdfast drops version 3 advertisements that list no"
+                            + " address, so two hosts would become MASTER");
         }
     }
 
@@ -334,14 +335,14 @@ final class InstanceSection extends NamedSection {
         settings.remove("version");
         if (strict) {
             diagnostics.warnSurprise(
-                    version.source(), "2 means 3, as in keepalived: strict mode has no version 2 over IPv6");
+                    version.source(), "2 is treated as 3, as in keepalived: strict mode does not allow version 2 over IPv6");
         } else {
             diagnostics.fault(
                     FaultReason.CONFLICT,
                     version.source().position(),
                     version.source().label(),
                     "2",
-                    "3. Only keepalived speaks version 2 over IPv6, and two hosts would hold " + addressesText()
+                    "3. Only keepalived supports version 2 over IPv6, so two hosts would own " + addressesText()
                             + "; change it on all hosts first");
         }
         return null;
@@ -353,8 +354,8 @@ final class InstanceSection extends NamedSection {
             settings.put("priority", new Item("255", state.source()));
             diagnostics.warnSurprise(
                     state.source(),
-                    "without a priority MASTER means 255, as in keepalived: this host takes " + addressesText()
-                            + " from any other, and no check with a weight changes that");
+                    "MASTER without a priority means priority 255, as in keepalived: this host takes " + addressesText()
+                            + " from any other host, and weighted checks have no effect");
         }
     }
 
@@ -365,7 +366,7 @@ final class InstanceSection extends NamedSection {
             diagnostics.warnSurprise(
                     preempt.source(),
                     "has no effect with state MASTER, as in keepalived: this host takes " + addressesText()
-                            + " back when it returns; to leave it where it is, write state BACKUP on all hosts");
+                            + " back when it returns; to prevent that, set state BACKUP on all hosts");
         }
     }
 
@@ -383,7 +384,7 @@ final class InstanceSection extends NamedSection {
                     WarningReason.ROUNDED,
                     advertSource.position(),
                     advertSource.label(),
-                    "VRRPv" + (isV3 ? "3 has hundredths of seconds, up to 40.95" : "2 has whole seconds")
+                    "VRRPv" + (isV3 ? "3 supports hundredths of a second, up to 40.95 s" : "2 supports only whole seconds")
                             + "; rounded to "
                             + ValueParser.time(Duration.ofNanos(rounded), advertSource)
                                     .rendered());
@@ -395,11 +396,11 @@ final class InstanceSection extends NamedSection {
     private void applyStrictMode(ProtocolOptions globalProtocol) {
         protocol.applyStrictMode(globalProtocol, header);
         if (authentication != null && hmac == null) {
-            diagnostics.notCarried(authentication, "strict mode has no authentication, and keepalived ignores it too");
+            diagnostics.notCarried(authentication, "strict mode does not allow authentication, and keepalived ignores it too");
         }
         Item delay = settings.remove("preempt-delay");
         if (delay != null) {
-            diagnostics.notCarried(delay.source(), "strict mode has no preemption delay, and keepalived resets it too");
+            diagnostics.notCarried(delay.source(), "strict mode does not allow a preemption delay, and keepalived resets it too");
         }
         Item state = settings.get("initial-state");
         Item priority = settings.get("priority");
@@ -417,7 +418,7 @@ final class InstanceSection extends NamedSection {
             return false;
         }
         if (hmac != null) {
-            diagnostics.notCarried(authentication, "auth_hmac takes its place, as in keepalived");
+            diagnostics.notCarried(authentication, "is overridden by auth_hmac, as in keepalived");
             return false;
         }
         if (isV3) {
@@ -431,14 +432,16 @@ final class InstanceSection extends NamedSection {
                     authentication.position(),
                     authentication.label() + ": auth_type",
                     type,
-                    "PASS. Holdfast does not support AH: keepalived would reject its adverts, and two hosts would hold "
+                    "PASS. Holdfast does not support AH: keepalived would reject its advertisements, and two hosts"
+                            + " would own "
                             + addressesText() + "; change it on all hosts first");
             return false;
         }
         if (!type.equals("PASS") || password == null) {
             diagnostics.warnSurprise(
                     authentication,
-                    "adverts are not authenticated, as in keepalived, without auth_type PASS and an auth_pass");
+                    "advertisements are not authenticated, as in keepalived, because that requires both auth_type"
+                            + " PASS and auth_pass");
             return false;
         }
         return true;

@@ -78,7 +78,8 @@ public final class KeepalivedImporter {
                 "vrrp_script",
                 reason.replaceAll("\\p{Cc}", "?")
                         + ". keepalived ignores this check here, but the converted file keeps it."
-                        + " If it fails on all hosts, nobody holds the addresses that track it without a weight");
+                        + " If it fails on all hosts, no host will own the VIPs of the instances that track it"
+                        + " without a weight");
     }
 
     /** As {@link #importFile}, but drops the scripts that this host can't run, as keepalived does. */

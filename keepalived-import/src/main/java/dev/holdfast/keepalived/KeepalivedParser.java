@@ -74,13 +74,13 @@ final class KeepalivedParser {
         for (Line line : lines) {
             line(line.at(), line.text());
             if (open.size() > MAX_DEPTH) {
-                fault(line.at(), "at most " + MAX_DEPTH + " blocks inside each other");
+                fault(line.at(), "at most " + MAX_DEPTH + " levels of nested blocks");
                 return;
             }
         }
         open.descendingIterator().forEachRemaining(node -> {
             if (node != root) {
-                warn(node.at, node.keyword, "has no } and ends with the file, as in keepalived");
+                warn(node.at, node.keyword, "has no closing }, so it extends to the end of the file, as in keepalived");
             }
         });
     }
@@ -143,7 +143,7 @@ final class KeepalivedParser {
             warn(
                     at,
                     Keywords.isKnown(keyword) ? keyword : "",
-                    (command ? "is ignored" : "the text after the last quote is left out")
+                    (command ? "is ignored" : "the text after the last quote is ignored")
                             + ", as in keepalived: the quote is not closed");
             if (command) {
                 return;
@@ -177,7 +177,7 @@ final class KeepalivedParser {
             // keepalived would merge the two instances or lose both.
             fault(
                     outer.at,
-                    "a } for every {; the block that begins here has none before the vrrp_instance of line "
+                    "a } for every {; the block that begins here is not closed before the vrrp_instance on line "
                             + at.line());
         }
         current().add(node);
@@ -206,7 +206,7 @@ final class KeepalivedParser {
         } else {
             List<Node> siblings = current();
             if (siblings.isEmpty() || siblings.getLast().block != null) {
-                warn(at, "{", "follows no keyword and is ignored, as in keepalived");
+                warn(at, "{", "does not follow a keyword and is ignored, as in keepalived");
                 return;
             }
             owner = siblings.getLast();
@@ -218,8 +218,8 @@ final class KeepalivedParser {
             warn(
                     owner.at,
                     outer.keyword + ": " + owner.keyword,
-                    "is unknown there, so its } ends " + outer.keyword
-                            + " and what follows it is left out, as in keepalived");
+                    "is not valid in this block, so its } ends " + outer.keyword
+                            + " and what follows it is ignored, as in keepalived");
             return;
         }
         // Not in global_defs: there a stray { makes keepalived skip the blocks below.
@@ -235,7 +235,7 @@ final class KeepalivedParser {
 
     private void closeBlock(Position at) {
         if (open.peek() == root) {
-            warn(at, "}", "is one too many and is ignored, as in keepalived");
+            warn(at, "}", "has no matching { and is ignored, as in keepalived");
         } else {
             open.pop();
         }

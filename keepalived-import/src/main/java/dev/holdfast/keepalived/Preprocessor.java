@@ -90,13 +90,14 @@ final class Preprocessor {
                         at,
                         "",
                         "",
-                        "values instead of {{ ... }} or {% ... %}; this is a template; fill it in first");
+                        "values instead of {{ ... }} or {% ... %}; this file is a template, so render it first");
                 return;
             }
             if (plain.indexOf('\u00A0') >= 0) {
                 diagnostics.warnSurprise(
                         new Source(at, ""),
-                        "has a no-break space, which keepalived reads as part of the word; use a normal space");
+                        "contains a non-breaking space, which keepalived reads as part of the word; use a"
+                                + " normal space");
             }
             boolean continues = plain.endsWith("\\");
             String content = continues ? plain.substring(0, plain.length() - 1).stripTrailing() : plain;
@@ -192,7 +193,8 @@ final class Preprocessor {
                 at,
                 "",
                 "",
-                "variables, patterns and includes that can be followed in a second; does one contain itself?");
+                "variables, patterns and includes that can be expanded within a second; check whether one refers"
+                        + " to itself");
     }
 
     /** One line with its variables replaced; null if nothing is left of it. Pushes further lines onto {@code work}. */
@@ -247,7 +249,7 @@ final class Preprocessor {
                 "",
                 "",
                 "a line of at most " + MAX_LENGTH
-                        + " characters after its variables are replaced; does one contain itself?");
+                        + " characters after its variables are expanded; check whether a variable refers to itself");
         return null;
     }
 
@@ -264,7 +266,8 @@ final class Preprocessor {
         if (iterations.isEmpty()) {
             diagnostics.warnSurprise(
                     new Source(at, text.substring(0, 4)),
-                    "is left out, as in keepalived; it knows ~SEQ(NAME, START, STEP, END) and ~LST(NAME, VALUE, VALUE)");
+                    "is ignored, as in keepalived; the valid forms are ~SEQ(NAME, START, STEP, END) and ~LST(NAME,"
+                            + " VALUE, VALUE)");
         }
         for (List<String> iteration : iterations.reversed()) {
             if (!limit.spend((long) LINE_COST * iteration.size())) {
@@ -336,10 +339,11 @@ final class Preprocessor {
                     at,
                     "${_RANDOM}",
                     "",
-                    "the number that keepalived picks with this random_seed; with another, two hosts could be MASTER");
+                    "the number that keepalived generates from this random_seed; with a different number, two hosts"
+                            + " could become MASTER");
         } else {
             diagnostics.warnSurprise(
-                    new Source(at, "${_RANDOM}"), "depends on the host's name, so a restart does not change it");
+                    new Source(at, "${_RANDOM}"), "is derived from the hostname, so it does not change on restart");
         }
         long min = bounds.group(1) == null ? 0 : Long.parseLong(bounds.group(1));
         long max = bounds.group(2) == null ? 32_767 : Long.parseLong(bounds.group(2));
@@ -351,7 +355,8 @@ final class Preprocessor {
         if (value == null) {
             diagnostics.warnSurprise(
                     new Source(at, "${_ENV " + variable + "}"),
-                    "is not set here, and so it is empty; a unit sets it with Environment= or EnvironmentFile=");
+                    "is not set, so it expands to an empty string; set it in the systemd unit with Environment= or"
+                            + " EnvironmentFile=");
             return "";
         }
         return value;

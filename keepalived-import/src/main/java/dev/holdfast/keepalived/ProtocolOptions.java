@@ -103,7 +103,7 @@ final class ProtocolOptions {
         if (configured != null && !configured.rendered().equals(value)) {
             Source source = settings.containsKey(key) ? configured.source() : instance;
             diagnostics.notCarried(
-                    source, "strict mode allows no " + key.replace('-', '_') + ", and keepalived resets it too");
+                    source, "strict mode does not allow " + key.replace('-', '_') + ", and keepalived resets it too");
             settings.put(key, new Item(value, source));
         }
     }

@@ -76,16 +76,16 @@ final class RoutingSection {
             }
             if (word.equals("no_track")) {
                 diagnostics.notCarried(
-                        line.at(), label, "no_track is not supported: a " + kind + " that vanishes is always put back");
+                        line.at(), label, "no_track is not supported: a " + kind + " that disappears is always restored");
             } else if (word.equals("append")) {
                 diagnostics.notCarried(
-                        line.at(), label, "append is not supported: the " + kind + " comes before others");
+                        line.at(), label, "append is not supported: the " + kind + " is inserted before existing ones");
             } else if (isDropped(word) && hasValue) {
                 i += words.get(i + 1).equals("lock") && i + 2 < words.size() ? 2 : 1;
                 diagnostics.notCarried(
                         line.at(),
                         label,
-                        "the option " + word + " is not supported; the " + kind + " is made without it");
+                        "the option " + word + " is not supported; the " + kind + " is created without it");
             } else if (word.equals("lock") && !kept.isEmpty()) {
                 diagnostics.notCarried(line.at(), label, "lock is not supported");
             } else if (word.matches("table|lookup") && hasValue) {
@@ -101,7 +101,7 @@ final class RoutingSection {
             String text = String.valueOf(parse.apply(withNextHops(String.join(" ", kept))));
             return Optional.of(new Item(HoconWriter.quote(text), new Source(line.at(), label)));
         } catch (IllegalArgumentException e) {
-            diagnostics.notCarried(line.at(), label, "this " + kind + " is left out: " + e.getMessage());
+            diagnostics.notCarried(line.at(), label, "this " + kind + " is ignored: " + e.getMessage());
             return Optional.empty();
         }
     }

@@ -35,7 +35,7 @@ final class ScriptSection extends TrackerSection {
         scriptUser.ifPresent(user -> setIfAbsent("user", user));
         Optional<String> user = get("user").map(item -> item.rendered().replace("\"", ""));
         this.cannotRun = program.isEmpty()
-                ? Optional.of("it has no line \"script\"")
+                ? Optional.of("it has no \"script\" line")
                 : program.flatMap(found -> hostCheck.apply(found, user));
     }
 

@@ -48,8 +48,7 @@ final class ShellCommandConverter {
                     WarningReason.SHELL_SCRIPT,
                     at,
                     label,
-                    "the command uses shell operators, so " + shell
-                            + " -c runs it; keepalived 2 passes them on as arguments, so test it");
+                    "the command uses shell operators, so it is run with " + shell + " -c; keepalived 2 passes them as arguments instead, so test the command");
             argv.addAll(List.of(shell, "-c", line));
         } else {
             if (words.getFirst().indexOf('/') < 0) {

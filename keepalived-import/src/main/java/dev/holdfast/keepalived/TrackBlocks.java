@@ -80,7 +80,7 @@ final class TrackBlocks {
             }
             diagnostics.warnSurprise(
                     reference.source(),
-                    reference.name() + " has no weight here, as in keepalived, and its failure is a fault: " + why);
+                    reference.name() + " is tracked without a weight, as in keepalived, so its failure causes FAULT: " + why);
             return new Reference(reference.name(), Optional.of("0"), reference.reverse(), reference.source());
         });
     }
@@ -143,7 +143,7 @@ final class TrackBlocks {
         for (Ignored reference : ignored) {
             diagnostics.warnSurprise(
                     reference.source(),
-                    reference.name() + " can't take " + addressesText + " from this host, as in keepalived: "
+                    reference.name() + " cannot move " + addressesText + " away from this host, as in keepalived: "
                             + reference.why());
         }
         if (isEmpty() && swarm.isEmpty()) {
@@ -156,7 +156,8 @@ final class TrackBlocks {
         write(writer, "processes", processes);
         swarm.ifPresent(value -> {
             writer.comment(
-                    "not from keepalived: once this node is in a Swarm, the address leaves it when Docker is down or the node is drained");
+                    "Added by Holdfast: once this host is in a Swarm, the VIP fails over if Docker is down or the"
+                            + " node is drained.");
             writer.put("swarm", value);
         });
         writer.close();

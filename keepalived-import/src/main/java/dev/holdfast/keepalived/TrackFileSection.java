@@ -46,7 +46,7 @@ final class TrackFileSection extends TrackerSection {
         }
         set("init-value", Optional.of(new Item(words.isEmpty() ? "0" : ValueParser.number(words.getFirst()), source)));
         if (words.size() > 1) {
-            diagnostics.notCarried(source, "more than one value; those after the first are left out");
+            diagnostics.notCarried(source, "has more than one value; only the first is used");
         }
     }
 }

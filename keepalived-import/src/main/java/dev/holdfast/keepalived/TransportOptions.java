@@ -93,7 +93,7 @@ final class TransportOptions {
                             entry.at(),
                             label,
                             "only the first word of a line is a peer, as in keepalived; " + word
-                                    + " and what follows it are left out");
+                                    + " and what follows it are ignored");
                     break;
                 }
                 limits.put(word, values.withoutComma(words.get(i + 1).text(), entry.at(), label));
@@ -109,7 +109,8 @@ final class TransportOptions {
         }
         diagnostics.warnSurprise(
                 peer.source(),
-                peer.address() + " gets no adverts, as in keepalived: it is not a literal address of the same family");
+                peer.address() + " receives no advertisements, as in keepalived: it is not an IP address of the"
+                        + " same family");
         return true;
     }
 
@@ -159,20 +160,20 @@ final class TransportOptions {
                     faultWithoutPeers.position(),
                     faultWithoutPeers.label(),
                     "",
-                    "a usable peer in unicast_peer, without which keepalived never holds the addresses");
+                    "a usable peer in unicast_peer, without which keepalived never owns the VIPs");
         } else if (peers.isEmpty() && unicast != null) {
             diagnostics.warn(
                     WarningReason.NO_PEERS,
                     unicast.position(),
                     unicast.label(),
-                    "there is no usable peer, so adverts are multicast, as in keepalived");
+                    "there is no usable peer, so advertisements are sent by multicast, as in keepalived");
             unicast = null;
         }
         if (source != null && !isLiteral(source.rendered().replace("\"", ""), family)) {
             diagnostics.warnSurprise(
                     source.source(),
                     source.rendered()
-                            + " is ignored, as in keepalived: it is not a literal address of the same family");
+                            + " is ignored, as in keepalived: it is not an IP address of the same family");
             source = null;
         }
         group = group(diagnostics, Optional.ofNullable(group), family).orElse(null);
@@ -181,7 +182,7 @@ final class TransportOptions {
             Set<String> seen = new HashSet<>(source == null ? Set.of() : Set.of(source.rendered()));
             peers.removeIf(peer -> !seen.add(HoconWriter.string(peer.address())));
             peers.removeIf(peer -> isLocal(peer, virtualAddresses));
-            warnIfSet(group, "unicast has no group, and keepalived ignores it too");
+            warnIfSet(group, "a multicast group does not apply to unicast, and keepalived ignores it too");
             writer.open("unicast", unicast);
             writer.putIfSet("source", source);
             writer.putList("peers", peers.stream().map(this::rendered).toList());
@@ -194,9 +195,10 @@ final class TransportOptions {
             writer.close();
             return;
         }
-        warnIfSet(ttl, "without unicast_peer adverts are multicast, with the TTL 255");
+        warnIfSet(ttl, "without unicast_peer, advertisements are sent by multicast with a TTL of 255");
         if (source != null && source.source().label().endsWith("unicast_src_ip")) {
-            warnIfSet(source, "without unicast_peer adverts are multicast, as in keepalived; this is their source");
+            warnIfSet(source, "without unicast_peer, advertisements are sent by multicast from this address, as in"
+                    + " keepalived");
         }
         if (group == null) {
             group = globalGroup.orElse(null);

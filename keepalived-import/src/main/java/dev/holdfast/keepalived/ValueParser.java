@@ -101,7 +101,7 @@ final class ValueParser {
             return Optional.empty();
         }
         if (statement.arguments().size() > 1) {
-            diagnostics.notCarried(statement.at(), label, "more than one value; those after the first are left out");
+            diagnostics.notCarried(statement.at(), label, "has more than one value; only the first is used");
         }
         return Optional.of(statement.arguments().getFirst().text());
     }
@@ -122,7 +122,7 @@ final class ValueParser {
             return List.of();
         }
         if (!statement.arguments().isEmpty()) {
-            diagnostics.notCarried(statement.at(), label, "the text before the { is left out");
+            diagnostics.notCarried(statement.at(), label, "the text before the { is ignored");
         }
         return statement.block();
     }
@@ -146,7 +146,8 @@ final class ValueParser {
                     text -> diagnostics.warnSurprise(
                             source,
                             text
-                                    + " is ignored with its keyword, as in keepalived, which knows true, on, yes, false, off and no"));
+                                    + " is ignored along with its keyword, as in keepalived, which accepts true, on,"
+                                    + " yes, false, off and no"));
             return Optional.empty();
         }
         return word.map(text -> new Item(Boolean.toString(TRUE.contains(text)), source));
@@ -288,7 +289,8 @@ final class ValueParser {
                 .allMatch(word -> word.text().matches("\\w[\\w.@-]{0,255}\\$?"))) {
             diagnostics.warnSurprise(
                     new Source(statement.at(), label),
-                    "does not run, as in keepalived: the second word is its user; quote the whole command");
+                    "does not run, as in keepalived: the second word is read as the user name; quote the whole"
+                            + " command");
             return Optional.empty();
         }
         Item user = user(statement, 1, label);

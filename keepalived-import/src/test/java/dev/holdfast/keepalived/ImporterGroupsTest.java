@@ -133,7 +133,7 @@ class ImporterGroupsTest {
                 .extracting(warning ->
                         warning.key().orElseThrow() + " " + warning.text().replaceFirst(".*this name", ""))
                 .containsExactly(
-                        "vrrp_instance VI_1 ; this host will not hold 10.0.0.71",
+                        "vrrp_instance VI_1 ; this host will never own 10.0.0.71",
                         "vrrp_script disk ",
                         "vrrp_sync_group G1 ");
     }
@@ -148,7 +148,7 @@ class ImporterGroupsTest {
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
                 .anyMatch(message -> message.startsWith("k.conf:18: ")
-                        && message.contains("VI_9 is not an instance and is left out"));
+                        && message.contains("VI_9 is not an instance and is ignored"));
     }
 
     @ParameterizedTest
@@ -159,8 +159,8 @@ class ImporterGroupsTest {
         assertThat(loaded.config().vrrp().groups()).isEmpty();
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
-                .anyMatch(message -> message.contains("G1: has no member and is ignored")
-                        || message.contains("G1 has no member and is ignored"));
+                .anyMatch(message -> message.contains("G1: has no members and is ignored")
+                        || message.contains("G1 has no members and is ignored"));
     }
 
     @Test
@@ -172,7 +172,7 @@ class ImporterGroupsTest {
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
                 .anyMatch(message -> message.startsWith(
-                        "k.conf:16: global_defs: vrrp_notify_priority_changes: maybe is ignored with its keyword"));
+                        "k.conf:16: global_defs: vrrp_notify_priority_changes: maybe is ignored along with its keyword"));
     }
 
     /** As observed with keepalived 2.2.7: in a group member, a file's default weight of 1 is treated as 0. */

@@ -75,6 +75,6 @@ class ImporterHmacTest {
                 .allSatisfy(warning -> assertThat(warning.reason()).isEqualTo(WarningReason.NOT_CARRIED_OVER))
                 .extracting(ConfigWarning::message)
                 .noneMatch(message -> message.contains(SECRET))
-                .anyMatch(message -> message.contains("auth_hmac takes its place"));
+                .anyMatch(message -> message.contains("is overridden by auth_hmac"));
     }
 }

@@ -60,12 +60,12 @@ class ImporterKeywordsTest {
 
         if (keyword.outcome() == Outcome.LEFT_OUT) {
             assertThat(messages)
-                    .anySatisfy(message -> assertThat(message).contains(keyword.name() + ": ", "is left out"));
+                    .anySatisfy(message -> assertThat(message).contains(keyword.name() + ": ", "is ignored"));
         }
         assertThat(messages)
-                .allSatisfy(message -> assertThat(message).doesNotContain("not a known keyword", "does not belong"));
+                .allSatisfy(message -> assertThat(message).doesNotContain("not a known keyword", "is not valid here"));
         if (keyword.outcome() != Outcome.LEFT_OUT) {
-            assertThat(messages).allSatisfy(message -> assertThat(message).doesNotContain("is left out: "));
+            assertThat(messages).allSatisfy(message -> assertThat(message).doesNotContain("is ignored: "));
         }
     }
 

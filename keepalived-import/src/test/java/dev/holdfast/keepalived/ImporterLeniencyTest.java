@@ -81,8 +81,8 @@ class ImporterLeniencyTest {
 
     static Stream<Arguments> toleratedMistakes() {
         return Stream.of(
-                arguments("priority 90", "VI_1 90 10.0.0.70", "has no } and ends with the file"),
-                arguments("priority 90\n}\n}", "VI_1 90 10.0.0.70", "is one too many"),
+                arguments("priority 90", "VI_1 90 10.0.0.70", "has no closing }, so it extends to the end of the file"),
+                arguments("priority 90\n}\n}", "VI_1 90 10.0.0.70", "has no matching {"),
                 arguments(
                         "unicast_peers {\n10.0.0.2\n}\npriority 90\n}",
                         "VI_1 100 10.0.0.70",
@@ -90,11 +90,11 @@ class ImporterLeniencyTest {
                 arguments(
                         "}\nvrrp_instance VI 2 {\nvirtual_ipaddress {\n10.0.0.71\n}\n}",
                         "VI_1 100 10.0.0.70",
-                        "needs exactly one name; this host will not hold 10.0.0.71"),
+                        "needs exactly one name; this host will never own 10.0.0.71"),
                 arguments(
                         "mcast_src_ip node2\n}",
                         "VI_1 100 10.0.0.70",
-                        "is ignored, as in keepalived: it is not a literal address"),
+                        "is ignored, as in keepalived: it is not an IP address"),
                 arguments(
                         "virtual_ipaddress {\n10.0.0.70\n}\n}",
                         "VI_1 100 10.0.0.70 10.0.0.70",
@@ -122,8 +122,8 @@ class ImporterLeniencyTest {
                 arguments(
                         "strict_mode\ndown_timer_adverts 5\n}",
                         "VI_1 100 10.0.0.70",
-                        "strict mode allows no down_timer_adverts"),
-                arguments("priority\u00A090\n}", "VI_1 100 10.0.0.70", "has a no-break space"));
+                        "strict mode does not allow down_timer_adverts"),
+                arguments("priority\u00A090\n}", "VI_1 100 10.0.0.70", "contains a non-breaking space"));
     }
 
     @ParameterizedTest
@@ -269,7 +269,7 @@ class ImporterLeniencyTest {
                 .extracting(ConfigWarning::message)
                 .singleElement()
                 .asString()
-                .contains("${_ENV NO}: is not set here");
+                .contains("${_ENV NO}: is not set");
     }
 
     @Test
@@ -293,7 +293,7 @@ class ImporterLeniencyTest {
                 .satisfiesExactly(
                         first -> assertThat(first).contains("300 means 100"),
                         second -> assertThat(second)
-                                .startsWith("k.conf:2: global_defs: smtp_server: is left out: ")
+                                .startsWith("k.conf:2: global_defs: smtp_server: is ignored: ")
                                 .endsWith("; also lines 3, 4"));
     }
 

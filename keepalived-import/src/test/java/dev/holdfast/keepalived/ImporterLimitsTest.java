@@ -94,7 +94,7 @@ class ImporterLimitsTest {
                 .get()
                 .extracting(Throwable::getMessage)
                 .asString()
-                .contains("that can be followed in a second");
+                .contains("that can be expanded within a second");
     }
 
     @Test

@@ -318,7 +318,7 @@ class ImporterProtocolTest {
         assertThat(Stream.of(below, strict)
                         .map(loaded -> loaded.config().vrrp().specs().getLast().version()))
                 .containsExactly(VrrpVersion.V3, VrrpVersion.V3);
-        assertThat(above.getMessage()).contains("Only keepalived speaks version 2 over IPv6");
+        assertThat(above.getMessage()).contains("Only keepalived supports version 2 over IPv6");
     }
 
     @Test

@@ -237,7 +237,7 @@ class ImporterSyntaxTest {
         assertThat(cube02.version().toString()).contains("3");
         assertThat(cube03.priority()).isEqualTo(100);
         assertThat(KeepalivedImporter.importFile(file, "cube01").hocon())
-                .contains("# Made for the host cube01; skipped lines for other hosts: line 2, line 9, line 10");
+                .contains("# Converted for the host cube01; skipped lines for other hosts: line 2, line 9, line 10");
         assertThat(importFile(text).warnings()).isEmpty();
     }
 
@@ -373,7 +373,7 @@ class ImporterSyntaxTest {
         assertThat(importExpectingFailure(definitions + "\n" + INSTANCE.formatted(use))
                         .faults())
                 .isNotEmpty()
-                .anySatisfy(fault -> assertThat(fault.accepted()).contains("contain itself"));
+                .anySatisfy(fault -> assertThat(fault.accepted()).contains("refers to itself"));
     }
 
     @Test
@@ -400,7 +400,7 @@ class ImporterSyntaxTest {
 
         assertThat(importFile(text.formatted("/bin/true")).warnings()).hasSize(1);
         assertThat(importFile(text.formatted("/no/check")).warnings().getFirst().message())
-                .contains("/no/check does not exist", "nobody holds");
+                .contains("/no/check does not exist", "no host will own");
     }
 
     @Test
@@ -484,7 +484,7 @@ class ImporterSyntaxTest {
         assertThat(importFile(INSTANCE.formatted("virtual_ipaddress_excluded {\n" + line + "\n}"))
                         .warnings())
                 .singleElement()
-                .satisfies(warning -> assertThat(warning.text()).contains("is left out, as in keepalived"));
+                .satisfies(warning -> assertThat(warning.text()).contains("is ignored, as in keepalived"));
     }
 
     @ParameterizedTest

@@ -203,9 +203,9 @@ class ImporterTrackersTest {
                 .satisfiesExactly(
                         plain -> assertThat(plain)
                                 .startsWith("plain can't take 10.0.0.70 from this host")
-                                .contains("root may not execute"),
+                                .contains("root is not allowed to execute"),
                         gone -> assertThat(gone).endsWith("gone does not exist"),
-                        noLine -> assertThat(noLine).endsWith("it has no line \"script\""),
+                        noLine -> assertThat(noLine).endsWith("it has no \"script\" line"),
                         nobody -> assertThat(nobody).endsWith("this host has no user no-such-user"),
                         bare -> assertThat(bare)
                                 .endsWith("true has no path; only scripts that run as root may omit it"));

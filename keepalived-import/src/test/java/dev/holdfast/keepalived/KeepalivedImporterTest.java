@@ -388,7 +388,7 @@ class KeepalivedImporterTest {
                         "}\n vrrp_script t {\nscript /t\nweight 300\ninterval 0\nrise 0\nfall 2x",
                         "weight = 253",
                         "2x means 2"),
-                arguments("}\n vrrp_script t {\nscript /t\ninterval 0", "interval = 1s", "0 means 1"));
+                arguments("}\n vrrp_script t {\nscript /t\ninterval 0", "interval = 1s", "0 is treated as 1"));
     }
 
     /** keepalived does not reject a file for an invalid number; it usually falls back to the default. */
@@ -569,14 +569,14 @@ class KeepalivedImporterTest {
                         "unicast_src_ip",
                         "10.0.0.70",
                         FaultReason.CONFLICT,
-                        "address of this host"),
+                        "this host's own IP addresses"),
                 arguments(
                         "authentication {\nauth_type AH\nauth_pass 1\n}",
                         5,
                         "authentication: auth_type",
                         "AH",
                         FaultReason.MALFORMED,
-                        "two hosts would hold 10.0.0.70"),
+                        "two hosts would own 10.0.0.70"),
                 arguments("interface $IF", 5, "interface", "$IF", FaultReason.MALFORMED, "defined above"),
                 arguments("notify_fault", 5, "notify_fault", null, FaultReason.MISSING, "a command"));
     }

@@ -51,7 +51,7 @@ class SwitchFromKeepalivedTest {
         Dockerd third = swarm.managers().get(2);
         lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
         for (Debian host : hosts.reversed()) {
-            assertThat(init(host)).contains("forces a new Swarm cluster", "hook is not run", "echo (notify.sh:");
+            assertThat(init(host)).contains("forces a new Swarm cluster", "skips this hook", "echo (notify.sh:");
             // keepalived did run the hook.
             host.run("rm", HOOK_LOG).orThrow();
         }

@@ -127,7 +127,7 @@ class CliTest {
         assertThat(run("check", file)).isEqualTo(ExitCode.DONE);
         err.getBuffer().setLength(0);
         assertThat(run("check", "--strict", file)).isEqualTo(strictExitCode);
-        assertThat(err.toString().contains("can't be read here")).isEqualTo(strictExitCode != ExitCode.DONE);
+        assertThat(err.toString().contains("cannot be read here")).isEqualTo(strictExitCode != ExitCode.DONE);
     }
 
     @Test
@@ -149,7 +149,7 @@ class CliTest {
     void suggestsHoldfastKeyForKeepalivedKeyword(String line, String holdfastKey) throws IOException {
         Path file = write("holdfast.conf", VALID_CONFIG.replace("interface = eth0", "interface = eth0\n" + line));
         assertThat(run("check", file.toString())).isEqualTo(ExitCode.CONFIGURATION);
-        assertThat(err.toString()).contains("here it is " + holdfastKey + " (");
+        assertThat(err.toString()).contains("the Holdfast equivalent is " + holdfastKey + " (");
     }
 
     @Test

@@ -113,7 +113,7 @@ class InitCommandTest {
 
         // The script would break a healthy Swarm, so init must warn about it without a separate "holdfast check".
         assertThat(err.toString())
-                .contains("hook is not run")
+                .contains("skips this hook")
                 .containsOnlyOnce(script + ":1 forces a new Swarm cluster");
         assertThat(out.toString()).contains("Wrote " + file, "systemctl disable --now keepalived");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))

@@ -82,6 +82,6 @@ class PipeTest {
         ProcessBuilder check = holdfast("check", "-c", "/dev/stdin").redirectErrorStream(true);
         String output = runPipeline(
                 /* expectedExitCode= */ 3, new ProcessBuilder("printf", "holdfast {\n\n  hppt = 1\n}\n"), check);
-        assertThat(output).contains("/dev/stdin:3: holdfast.hppt is not a key");
+        assertThat(output).contains("/dev/stdin:3: holdfast.hppt is not a known key");
     }
 }

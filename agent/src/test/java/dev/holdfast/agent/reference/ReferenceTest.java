@@ -22,7 +22,6 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -131,8 +130,11 @@ class ReferenceTest {
         Map<Handling, String> namesByHandling = new LinkedHashMap<>();
         for (var keyword : Keywords.all()) {
             if (keyword.block() == block) {
-                String outcome =
-                        keyword.outcome().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+                String outcome = switch (keyword.outcome()) {
+                    case CARRIED_OVER -> "supported";
+                    case IN_PART -> "partially supported";
+                    case LEFT_OUT -> "ignored";
+                };
                 namesByHandling.merge(
                         new Handling(outcome, keyword.note()), code(keyword.name()), (a, b) -> a + " " + b);
             }

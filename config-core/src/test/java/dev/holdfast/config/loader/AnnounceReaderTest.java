@@ -56,7 +56,7 @@ class AnnounceReaderTest {
             lower-priority-repeat = -1 | 0..1000
             refresh = 2d | 0s..1d
             arp-interval = 11s | 0s..10s
-            delay = 5 | a time with its unit
+            delay = 5 | a duration with a unit
             """)
     void reportsAcceptedRangeForInvalidValue(String setting, String accepted) {
         assertThatThrownBy(() -> load(setting)).hasMessageContaining(accepted);

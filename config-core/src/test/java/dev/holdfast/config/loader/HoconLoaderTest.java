@@ -345,7 +345,7 @@ class HoconLoaderTest {
             node = "two words"                            | node             | two words | MALFORMED    | letters
             http.listen = "9651"                          | http.listen      | 9651      | MALFORMED    | ADDRESS:PORT
             http.listen = "0.0.0.0:70000"                 | http.listen      | 70000     | OUT_OF_RANGE | 1..65535
-            http.listen = "localhost:9651"                | http.listen      | localhost | MALFORMED    | literal
+            http.listen = "localhost:9651"                | http.listen      | localhost | MALFORMED    | an IP address
             http = 9651                                   | http             | 9651      | WRONG_TYPE   | an object
             vrrp.version = 4                              | vrrp.version     | 4         | OUT_OF_RANGE | 2..3
             vrrp.instances = []                           | vrrp.instances   | [...]     | WRONG_TYPE   | an object
@@ -353,8 +353,8 @@ class HoconLoaderTest {
             swarm.docker-host = "/var/run/docker.sock"    | docker-host      | docker.sock | MALFORMED  | unix:///PATH
             swarm.docker-host = "http://a:1"              | docker-host      | http://a:1 | MALFORMED   | unix:///PATH
             swarm.docker-host = "tcp://a:1"               | docker-host      | tcp://a:1 | MALFORMED    | unix:///PATH
-            swarm.advertise-address = eth0                | advertise-address | eth0     | MALFORMED    | an address of this host
-            swarm.advertise-address = "224.0.0.1"         | advertise-address | 224.0.0.1 | OUT_OF_RANGE | an address of this host
+            swarm.advertise-address = eth0                | advertise-address | eth0     | MALFORMED    | this host's own IP addresses
+            swarm.advertise-address = "224.0.0.1"         | advertise-address | 224.0.0.1 | OUT_OF_RANGE | this host's own IP addresses
             swarm.heal.policy = brave                     | heal.policy      | brave     | OUT_OF_RANGE | observe, manual, guarded
             swarm.heal.hold = 30                          | heal.hold        | 30        | MALFORMED    | 100ms..1h
             swarm.heal.hold = 2h                          | heal.hold        | 2h        | OUT_OF_RANGE | 100ms..1h
@@ -391,7 +391,7 @@ class HoconLoaderTest {
             priority = 256                            | priority            | 256      | OUT_OF_RANGE | 1..255
             priority = high                           | priority            | high     | MALFORMED    | 1..255
             priority = 99999999999999999999           | priority            | 99999    | MALFORMED    | 1..255
-            advert-interval = 1                       | advert-interval     | 1        | MALFORMED    | with its unit
+            advert-interval = 1                       | advert-interval     | 1        | MALFORMED    | with a unit
             advert-interval = 100ms                   | advert-interval     | 100ms    | OUT_OF_RANGE | whole seconds
             advert-interval = 256s                    | advert-interval     | 256s     | OUT_OF_RANGE | 1s..255s
             version = 3, advert-interval = 15ms       | advert-interval     | 15ms     | OUT_OF_RANGE | 10ms..40.95s in steps of 10ms
@@ -415,9 +415,9 @@ class HoconLoaderTest {
             addresses = ["10.0.0.7", "10.0.0.7/24"]   | addresses[1]           | 10.0.0.7 | DUPLICATE    | each address once
             excluded-addresses = ["10.0.0.70"]        | excluded-addresses[0]  | 10.0.0.70 | DUPLICATE   | each address once
             excluded-addresses = ["x"]                | excluded-addresses[0] | x      | MALFORMED    | ADDRESS/PREFIX
-            unicast { source = eth0, peers = ["10.0.0.9"] } | unicast.source | eth0    | MALFORMED    | address of this host
-            unicast { source = "10.0.0.70", peers = ["10.0.0.9"] } | unicast.source | 10.0.0.70 | CONFLICT | not virtual
-            unicast { source = "fd00::5", peers = ["10.0.0.9"] } | unicast.source | fd00 | CONFLICT | in the same family
+            unicast { source = eth0, peers = ["10.0.0.9"] } | unicast.source | eth0    | MALFORMED    | this host's own IP addresses
+            unicast { source = "10.0.0.70", peers = ["10.0.0.9"] } | unicast.source | 10.0.0.70 | CONFLICT | not a VIP
+            unicast { source = "fd00::5", peers = ["10.0.0.9"] } | unicast.source | fd00 | CONFLICT | in the same address family
             unicast { peers = "10.0.0.9" }            | unicast.peers       | 10.0.0.9 | WRONG_TYPE   | a list
             unicast { peers = [node2] }               | unicast.peers[0]    | node2    | MALFORMED    | a list
             unicast { peers = ["10.0.0.70"] }         | unicast.peers[0]       | 10.0.0.70 | CONFLICT    | other routers
@@ -434,7 +434,7 @@ class HoconLoaderTest {
             authentication { type = pass }            | authentication.password |      | MISSING      | a password
             authentication { password = "" }          | authentication.password | ******** | MALFORMED | at least one
             version = 3, authentication { password = a } | authentication.type | pass  | CONFLICT     | version = 2
-            track { scripts = [apiserver] }           | track.scripts[0]    | apiserver | DANGLING_REFERENCE | there is none
+            track { scripts = [apiserver] }           | track.scripts[0]    | apiserver | DANGLING_REFERENCE | none is defined
             track { scripts = [{ weight = 1 }] }      | track.scripts[0].name |        | MISSING      | a name
             track { interfaces = [{ name = eth1, weight = 300 }] } | track.interfaces[0].weight | 300 | OUT_OF_RANGE | -253..253
             track { interfaces = [eth1, eth1] }       | track.interfaces[1] | eth1     | DUPLICATE    | once
@@ -697,7 +697,7 @@ class HoconLoaderTest {
     void reportsMalformedHoconAsSyntaxFault(String text) {
         assertThat(faults("\n" + text)).singleElement().satisfies(fault -> {
             assertThat(fault.reason()).isEqualTo(FaultReason.SYNTAX);
-            assertThat(fault.message()).startsWith("test.conf:2: is not well-formed; accepted: HOCON");
+            assertThat(fault.message()).startsWith("test.conf:2: has a syntax error; accepted: HOCON");
         });
     }
 
@@ -786,13 +786,13 @@ class HoconLoaderTest {
 
     @ParameterizedTest
     @CsvSource(quoteCharacter = '`', delimiter = '|', textBlock = """
-                    include "main.conf"                            | does one include itself?
-                    include "main"\\ninclude "main"                | does one include itself?
+                    include "main.conf"                            | a file includes itself
+                    include "main"\\ninclude "main"                | a file includes itself
                     include required("nowhere")                    | nowhere: can't be read; accepted: a file that exists
                     include required(file("nowhere.conf"))         | nowhere.conf: can't be read; accepted: a file that exists
                     include url("http://127.0.0.1:1/holdfast.conf")| files only, not of url(...)
                     include classpath("version")                   | files only, not of classpath(...)
-                    include "a\\u0000b"                            | the name of a file
+                    include "a\\u0000b"                            | a file name
                     """)
     void rejectsInvalidInclude(String line, String expected, @TempDir Path dir) throws IOException {
         Path main = Files.writeString(dir.resolve("main.conf"), line.replace("\\n", "\n") + "\nholdfast {}\n");

@@ -118,19 +118,19 @@ class PeersReaderTest {
     @CsvSource(delimiter = '|', textBlock = """
             secret = 0123456789abcdef0123456789abcdef                     | holdfast.peers.secret
             secret { file = 0123456789abcdef0123456789abcdef }            | absolute path
-            secret { text = 0123456789abcdef0123456789abcdef }            | file and credential
-            secret {}                                                     | file and credential
-            secret { file = "/x", credential = y }                        | file and credential
+            secret { text = 0123456789abcdef0123456789abcdef }            | file or credential
+            secret {}                                                     | file or credential
+            secret { file = "/x", credential = y }                        | file or credential
             secret { credential = "../x" }                                | LoadCredential
             other-secrets = [0123456789abcdef0123456789abcdef]            | { file = PATH }
             other-secrets = 0123456789abcdef0123456789abcdef              | { file = PATH }
             other-secrets = [{ credential = c }]                          | uses to authenticate itself
-            seeds  = ["10.0.0.70"]                                        | none a virtual address
+            seeds  = ["10.0.0.70"]                                        | not VIPs
             seeds  = ["10.0.0.1", "10.0.0.1:9652"]                        | each agent once
-            seeds  = ["cube01"]                                           | literal address
+            seeds  = ["cube01"]                                           | IP address
             seeds  = ["224.0.0.18"]                                       | own addresses
             seeds  = ["10.0.0.1:0"]                                       | 1..65535
-            listen = "localhost:1"                                        | literal address
+            listen = "localhost:1"                                        | IP address
             seed = []                                                     | did you mean seeds
             """)
     void reportsInvalidSettingWithoutRevealingSecret(String peers, String message) throws Exception {

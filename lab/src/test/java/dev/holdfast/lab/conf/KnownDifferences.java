@@ -77,12 +77,12 @@ final class KnownDifferences {
 
     /** What is refused although keepalived runs it, for it would leave an address to nobody or to two hosts. */
     private static final Map<String, String> REFUSED = Map.of(
-            "has none before the vrrp_instance of line",
+            "is not closed before the vrrp_instance on line",
                     "keepalived mixes two instances, and has the addresses of both on one",
-            "Only keepalived speaks version 2 over IPv6", "two hosts would hold them",
+            "Only keepalived supports version 2 over IPv6", "two hosts would own them",
             "a value, not a block", "a { too many ends a block too early there, and most of an instance may be lost",
-            "so two hosts could hold it at once", "two instances have the same address",
-            "auth_type = AH", "two hosts would hold them",
+            "so two hosts could own it at the same time", "two instances have the same address",
+            "auth_type = AH", "two hosts would own them",
             "one of this host's own IP addresses (not a VIP), in the same address family as the VIPs",
                     "it can't be sent from before it is held");
 
