@@ -21,14 +21,14 @@ soak() {
       --seed) seed=$(positive "$1" "${2:-}") && shift || exit 2 ;;
       --engine) engine=$(release_name "${2:-}") && shift || exit 2 ;;
       *)
-        say "dev: soak knows vrrp, fuzz, simulation, faults, keepalived, attack, swarm, chaos, week, arm64, release, --minutes N, --seed N and --engine RELEASE, not '$1'"
+        say "dev: unknown soak argument '$1'; expected vrrp, fuzz, simulation, faults, keepalived, attack, swarm, chaos, week, arm64, release, --minutes N, --seed N or --engine RELEASE"
         exit 2
         ;;
     esac
     shift
   done
   if [ -n "$engine" ] && [ "$part" != swarm ]; then
-    say "dev: --engine is for soak swarm and soak chaos"
+    say "dev: --engine applies only to soak swarm and soak chaos"
     exit 2
   fi
   case $part in
@@ -60,7 +60,7 @@ soak_maven() {
 positive() {
   case $2 in
     '' | *[!0-9]* | 0*)
-      say "dev: $1 takes a whole number from 1 on, not '$2'"
+      say "dev: $1 takes a positive integer, not '$2'"
       return 1
       ;;
     *) printf '%s\n' "$2" ;;
@@ -87,7 +87,7 @@ fuzz_targets() {
 soak_fuzz() {
   local targets seconds target module class method corpus log status runs
   mapfile -t targets < <(fuzz_targets)
-  [ ${#targets[@]} -gt 0 ] || die "there is no fuzz test"
+  [ ${#targets[@]} -gt 0 ] || die "no fuzz tests were found"
   seconds=$(($1 * 60 / ${#targets[@]}))
   say "dev: fuzzing ${#targets[@]} targets, $seconds s each"
   for target in "${targets[@]}"; do
@@ -117,7 +117,7 @@ soak_simulation() {
 # Rounds of schedules, each some minutes long, the seed of one following on that of the last.
 soak_schedules() {
   local module=$1 tests=$2 count=$3 end=$((SECONDS + $4)) first=$5 seed=$5 started took left log status bad
-  say "dev: simulating $module from seed $seed on"
+  say "dev: simulating $module, starting with seed $seed"
   while [ $SECONDS -lt $end ]; do
     log=$soak_logs/simulation.$module.$seed.log
     status=0
@@ -172,7 +172,7 @@ soak_attack() {
   local seconds=$(($1 * 5)) log=$soak_logs/attack.log table=$root/lab/target/attack.md status=0 ran
   say "dev: building Holdfast"
   build
-  say "dev: attacking, $seconds s in each way; the table so far is in ${table#"$root"/}"
+  say "dev: running each attack for $seconds s; results are written to ${table#"$root"/}"
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
   mkdir -p lab/target
   printf '| %s | %s | %s | %s | %s | %s | %s |\n| --- | --: | --: | --: | --: | --: | --: |\n' \
@@ -191,7 +191,7 @@ soak_attack() {
 soak_swarm() {
   local minutes=$1 engine=$2 engine_root='' log=$soak_logs/swarm.log status=0 table=$root/lab/target/swarm-matrix${2:+-$2}
   local progress=$table.progress result counts=''
-  [ -z "$engine" ] || engine_root=$(engine_root "$engine") || die "the engine of $engine cannot be had; see above"
+  [ -z "$engine" ] || engine_root=$(engine_root "$engine") || die "could not get the Docker Engine of $engine; see the errors above"
   say "dev: building Holdfast"
   build
   mkdir -p lab/target
@@ -199,7 +199,7 @@ soak_swarm() {
   touch "$progress"
   grep -q '^postponed ' "$progress" || sed -i '/^failed /d' "$progress"
   sed -i '/^postponed /d' "$progress"
-  say "dev: the table so far is in ${table#"$root"/}.md; to start over, remove ${progress#"$root"/}"
+  say "dev: results are written to ${table#"$root"/}.md; to start over, remove ${progress#"$root"/}"
   soak_maven test -pl lab -am -Dgroups=swarm-matrix "$soak_parallelism" -Dholdfast.tests.left-out=fuzz \
     -Dholdfast.swarm.matrix="$table" -Dholdfast.engine.root="$engine_root" \
     ${minutes:+"-Dholdfast.swarm.deadline=$(($(date +%s) + minutes * 60))"} >"$log" 2>&1 || status=$?
@@ -213,7 +213,7 @@ soak_week() {
   unpack_shop
   say "dev: building Holdfast"
   build
-  say "dev: a week passes in a quarter of an hour; its log is ${log#"$root"/}"
+  say "dev: simulating a week, which takes about 15 minutes; the log is ${log#"$root"/}"
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
   soak_maven test -pl lab -am -Dtest=WeekSoakTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
     >"$log" 2>&1 || status=$?
@@ -243,7 +243,7 @@ soak_chaos() {
     machine_kernel "$machines"
     machine_disk "$machines" "${engine:-trixie}"
   elif [ -n "$engine" ]; then
-    engine_root=$(engine_root "$engine") || die "the engine of $engine cannot be had; see above"
+    engine_root=$(engine_root "$engine") || die "could not get the Docker Engine of $engine; see the errors above"
   fi
   say "dev: building Holdfast"
   build lab
@@ -261,7 +261,7 @@ machine_kernel() {
   if [ ! -d "$kernel" ]; then
     tools gcc:gcc make:make flex:flex bison:bison bc:bc xz:xz-utils
     [ -e /usr/include/stdio.h ] || install_packages libc6-dev
-    say "dev: preparing user-mode Linux, which takes some minutes; its log is ${log#"$root"/}"
+    say "dev: preparing user-mode Linux, which takes a few minutes; the log is ${log#"$root"/}"
     unpack_debian sid "$work" user-mode-linux,linux-source --download-only || die "could not download user-mode Linux"
     lab/src/main/machine/prepare-kernel "$work/var/cache/apt/archives" "$work/build" "$work/output" >"$log" 2>&1 \
       || die "could not prepare user-mode Linux: $(tail -n 5 "$log")"
@@ -325,7 +325,7 @@ soak_arm64() {
   build
   image_for arm64
   deb=$(XZ_LEVEL=0 pack deb "$soak_logs")
-  say "dev: an emulated ARM machine starts; its log is ${log#"$root"/}"
+  say "dev: starting an emulated ARM machine; the log is ${log#"$root"/}"
   lab/src/main/machine/arm64-run "$deb" "$root/target/debian/machine-arm64" "$log" | tee "$table" || status=$?
   grep -q '^Everything held' "$table" || status=1
   soak_note $status "arm64: $(tail -n 1 "$table")" "$log" "./dev soak arm64"
@@ -343,7 +343,7 @@ check_release() {
     && deploy/release/sign target/release "$version" http://localhost test && cd target/release \
     && gpg --verify SHA256SUMS.asc && sha256sum --check --quiet SHA256SUMS || return
   for arch in amd64 arm64; do
-    grep -qx "Architecture: $arch" apt/Packages || die "nothing for $arch"
+    grep -qx "Architecture: $arch" apt/Packages || die "the apt repository has no package for $arch"
   done
   for file in compose.yaml rpm/*.{x86_64,aarch64}.rpm ./*-{amd64,arm64}.{tar.gz,cdx.json}; do [ -s "$file" ] || die "$file is missing"; done
   largest=$(stat -c %s apt/*.deb rpm/*.rpm | sort -n | tail -n 1)
@@ -354,7 +354,7 @@ soak_release() {
   local log=$soak_logs/release.log status=0
   release_tools
   tools debootstrap:debootstrap ansible-playbook:ansible-core
-  say "dev: making a whole release with a test key"
+  say "dev: building a complete release with a test key"
   (check_release) >"$log" 2>&1 || status=$?
   soak_note $status "a whole release: $(tail -n 1 "$log")" "$log" "./dev soak release"
   [ $status -eq 0 ] || return 0

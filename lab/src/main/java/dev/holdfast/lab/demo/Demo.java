@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 public final class Demo {
     private static final String PURPOSE = "demo";
     private static final String USAGE = """
-            usage: ./dev demo [--keep | --clean]
-              --keep    leave the hosts running at the end, and say how to look around
-              --clean   remove the hosts of a demo that was left running
+            Usage: ./dev demo [--keep | --clean]
+              --keep    Leave the test hosts running afterward, and show how to explore them
+              --clean   Stop running demos and remove leftover test hosts
             """;
 
     private Demo() {}
@@ -83,7 +83,7 @@ public final class Demo {
                 Thread.currentThread().interrupt();
                 return 1;
             } catch (java.util.concurrent.ExecutionException | java.util.concurrent.TimeoutException e) {
-                System.err.println("demo: process " + demo.pid() + " does not end");
+                System.err.println("demo: process " + demo.pid() + " did not exit");
                 allGone = false;
             }
         }
@@ -91,7 +91,7 @@ public final class Demo {
         System.out.println(
                 demos.isEmpty()
                         ? "No demo is running."
-                        : "Removed: " + demos.size() + " demo" + (demos.size() == 1 ? "." : "s."));
+                        : "Removed " + demos.size() + " demo" + (demos.size() == 1 ? "." : "s."));
         return allGone ? 0 : 1;
     }
 }

@@ -45,21 +45,24 @@ final class Story {
     Story(Lab lab, Timeline timeline) {
         this.timeline = timeline;
         timeline.print(
-                "Holdfast keeps an address on a healthy host, and heals a Docker Swarm that has lost its quorum.");
+                "Holdfast keeps a virtual IP (VIP) on a healthy host, and recovers a Docker Swarm from quorum loss.");
         timeline.print(
-                "This takes about five minutes. The hosts are network namespaces, each with a real Docker engine.");
-        timeline.print("All times are Holdfast's defaults, and the lines behind a | are its own words.");
+                "This demo takes about five minutes. The hosts are network namespaces, each with a real Docker"
+                        + " engine.");
+        timeline.print("Holdfast runs with its default timeouts. Lines that start with | are its actual output.");
 
-        timeline.chapter("1. Three hosts are set up as the README says");
-        timeline.event("Docker starts on cube01, cube02 and cube03.");
+        timeline.chapter("1. Set up three hosts, as described in the README");
+        timeline.event("Starting Docker on cube01, cube02 and cube03.");
         cluster = SwarmCluster.empty(lab, List.of("cube01", "cube02", "cube03"), List.of());
         engines = cluster.engines();
         client = lab.host("client");
-        timeline.event("They are a Swarm of three managers. A small shop starts in it.");
+        timeline.event("The hosts form a Swarm with three managers. Deploying a small online shop.");
         Swarm.createNetwork(engines.getFirst(), Shop.NETWORK);
         Shop.open(engines, new Shop.Layout(engines.get(1), engines.get(1), engines.getFirst()));
-        timeline.event("The shop runs: web on each host, one catalog, and redis and postgres with a volume each.");
-        timeline.event("A constraint ties postgres to its host. As in many stack files, redis has none.");
+        timeline.event("The shop is running: web on every host, one catalog replica, and redis and postgres with a"
+                + " volume each.");
+        timeline.event("A placement constraint pins postgres to its host. As in many stack files, redis is not"
+                + " pinned.");
 
         AlertReceiver.start(cluster.gateway(), lab, message -> {
             timeline.message(message);
@@ -69,7 +72,7 @@ final class Story {
         timeline.command(
                 "cube02, cube03", "holdfast join " + engines.getFirst().host().address(), "");
         machines = new Machines(cluster, FailoverTool.HOLDFAST, "--alerts", AlertReceiver.URL);
-        timeline.event("The three agents run. Their messages appear here, as they would on your phone.");
+        timeline.event("All three agents are running. Their notifications appear here as they would on your phone.");
     }
 
     void tell() {
@@ -81,16 +84,16 @@ final class Story {
             List<Orders> orders = List.of(redis, postgres);
             orders.forEach(written -> written.awaitWrites(LIMIT));
             timeline.event("A client now writes orders to redis and postgres through " + VIP
-                    + ", and notes each one that is acknowledged.");
+                    + ", and records every acknowledged write.");
             pullCable();
             bringBack(cutPower());
 
-            timeline.chapter("5. The client reads its orders back");
+            timeline.chapter("5. Verify the client's orders");
             orders.forEach(written -> written.awaitWrites(LIMIT));
             count(Store.REDIS, redis);
             count(Store.POSTGRES, postgres);
         }
-        timeline.chapter("The address moved, the Swarm healed itself, and no acknowledged write was lost.");
+        timeline.chapter("The VIP failed over, the Swarm recovered automatically, and no acknowledged write was lost.");
     }
 
     private void pin(Dockerd manager) {
@@ -99,7 +102,7 @@ final class Story {
                 LIMIT,
                 () -> problems(manager, "code").contains("service-not-pinned"));
         // The command fails during an election, and leaves out a service that Swarm is just restarting.
-        String printed = Await.value("holdfast pin to tie redis to its host", LIMIT, () -> {
+        String printed = Await.value("holdfast pin to pin redis to its host", LIMIT, () -> {
             String output = Machines.holdfast(manager.host(), "pin --all --yes");
             return manager.get("/services/redis")
                             .at("/Spec/TaskTemplate/Placement/Constraints")
@@ -115,31 +118,32 @@ final class Story {
     }
 
     private void pullCable() {
-        timeline.chapter("2. A cable is pulled");
+        timeline.chapter("2. Unplug a network cable");
         Dockerd database = engines.getFirst();
         Host holder = database.host();
-        String has = machines.awaitHolder().equals(holder) ? "postgres and " + VIP : "postgres";
+        String has = machines.awaitHolder().equals(holder) ? "postgres and owns the VIP" : "postgres";
         int earlier = messages.size();
         Instant pulled = holder.link().unplug();
-        timeline.event(holder + " has " + has + ", and loses its cable.");
+        timeline.event("Unplugged " + holder + ", which runs " + has + ".");
         String next = awaitPage(WebPages.NAME, host -> !host.equals(holder.name()));
-        timeline.event(next + " answers at " + VIP + ", " + since(pulled) + " later.");
+        timeline.event(next + " is serving " + VIP + ", " + since(pulled) + " after the cable was unplugged.");
         Await.until(
                 "an urgent message",
                 LIMIT,
                 () -> messages.stream().skip(earlier).anyMatch(Message::urgent));
 
         Await.until(
-                "Swarm to give " + holder + " up",
+                "Swarm to mark " + holder + " Down",
                 LIMIT,
                 () -> Swarm.nodes(engines.getLast()).stream()
                         .anyMatch(node -> node.name().equals(holder.name())
                                 && node.state().equals("down")));
-        timeline.event("Swarm has given " + holder
-                + " up, but postgres still runs there. Swarm alone would start a second one on the same volume.");
+        timeline.event("Swarm has marked " + holder
+                + " Down, but postgres is still running there. On reconnection, Swarm alone would start a second task"
+                + " on the same volume.");
         int starts = Shop.starts(Store.POSTGRES, database).size();
         holder.link().plug();
-        timeline.event("The cable is put back.");
+        timeline.event("Plugged the cable back in.");
         Await.until(
                 "a new task of postgres",
                 LIMIT,
@@ -151,12 +155,12 @@ final class Story {
         if (Shop.hadTwoWriters(Store.POSTGRES, database)) {
             throw new LabException("two tasks of postgres have shared its volume");
         }
-        timeline.event(holder + " is back. Holdfast kept the new postgres waiting until the old one had ended.");
+        timeline.event(holder + " is back. Holdfast delayed the new postgres task until the old one had exited.");
     }
 
     /** Returns the hosts that are off. One of them had the catalog: Holdfast waits ten minutes if no service is lost. */
     private List<Dockerd> cutPower() {
-        timeline.chapter("3. Two hosts lose power");
+        timeline.chapter("3. Cut the power to two hosts");
         String catalog = awaitPage("/" + Shop.CATALOG, _ -> true);
         Dockerd survivor = engines.stream()
                 .filter(engine -> !engine.host().name().equals(catalog))
@@ -166,26 +170,28 @@ final class Story {
                 engines.stream().filter(engine -> !engine.equals(survivor)).toList();
         Instant cut = Instant.now();
         machines.powerOff(lost);
-        timeline.event(names(lost) + " are off, and the catalog with them. Without a quorum, Docker can't start it on "
+        timeline.event(names(lost) + " are powered off, so the catalog is down. Without a quorum, Swarm cannot"
+                + " reschedule it on "
                 + survivor.host() + ".");
         survivor.awaitForceCall(LIMIT);
         awaitPage("/" + Shop.CATALOG, survivor.host().name()::equals);
-        timeline.event("The Swarm is healed: the catalog answers from " + survivor.host() + ", " + since(cut)
-                + " after the power cut.");
-        timeline.event("A database whose host is off waits for it, and does not start empty elsewhere.");
+        timeline.event("The quorum is restored, and the catalog is running on " + survivor.host() + ", " + since(cut)
+                + " after the power failure.");
+        timeline.event("A database whose host is off stays down until that host returns, instead of starting"
+                + " elsewhere with an empty volume.");
         showStatus(survivor);
         return lost;
     }
 
     private void bringBack(List<Dockerd> lost) {
-        timeline.chapter("4. They return");
+        timeline.chapter("4. Restore the power");
         int earlier = messages.size();
         Instant powered = Instant.now();
-        timeline.event(names(lost) + " boot. Docker takes about a minute to let them in again.");
+        timeline.event(names(lost) + " are booting. They take about a minute to rejoin the Swarm.");
         machines.powerOn(lost);
         awaitShop();
-        timeline.event("Three managers serve the shop again, " + since(powered)
-                + " later. Holdfast sends the all-clear once that has lasted.");
+        timeline.event("All three managers are serving the shop again, " + since(powered)
+                + " after power was restored. Holdfast reports the incident as resolved once the cluster is stable.");
         Await.until(
                 "the message that all is well",
                 LIMIT,
@@ -197,7 +203,7 @@ final class Story {
 
     private void count(Store store, Orders orders) {
         Orders.Count count = orders.count(LIMIT);
-        timeline.event("%s acknowledged %d orders, and has lost %d."
+        timeline.event("%s acknowledged %d orders and lost %d."
                 .formatted(store.service(), count.acknowledged(), count.lost()));
         if (count.lost() > 0) {
             throw new LabException(store.service() + " has lost acknowledged writes");
@@ -247,13 +253,14 @@ final class Story {
         cluster.lab().closeWithLab(page);
         Host holder = machines.awaitHolder();
         String runDir = " --run-dir " + holder.folder().resolve("run");
-        timeline.chapter("The hosts keep running. Their status page is at http://127.0.0.1:" + page.port() + "/");
+        timeline.chapter("The hosts are still running. The status page is at http://127.0.0.1:" + page.port() + "/");
         timeline.print("In another terminal:");
-        timeline.print("  the status      sudo " + AgentProcess.executable() + " status" + runDir);
-        timeline.print("  the history     sudo " + AgentProcess.executable() + " history" + runDir);
-        timeline.print("  the services    sudo docker -H " + engines.getFirst().url() + " service ls");
-        timeline.print("  cut " + holder + " off  sudo " + holder.link().cutCommand());
-        timeline.print("  reconnect it    sudo " + holder.link().restoreCommand());
-        timeline.print("Messages go on appearing here. Ctrl-C or sudo ./dev demo --clean removes everything.");
+        timeline.print("  Show the status:    sudo " + AgentProcess.executable() + " status" + runDir);
+        timeline.print("  Show the history:   sudo " + AgentProcess.executable() + " history" + runDir);
+        timeline.print("  List the services:  sudo docker -H " + engines.getFirst().url() + " service ls");
+        timeline.print("  Disconnect " + holder + ":  sudo " + holder.link().cutCommand());
+        timeline.print("  Reconnect " + holder + ":   sudo " + holder.link().restoreCommand());
+        timeline.print("Notifications will continue to appear here. To remove everything, press Ctrl-C or run sudo"
+                + " ./dev demo --clean.");
     }
 }

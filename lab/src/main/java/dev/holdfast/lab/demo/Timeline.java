@@ -47,7 +47,7 @@ final class Timeline {
     }
 
     void message(Message message) {
-        quote((message.urgent() ? "Urgent message: " : "Message: ") + message.title(), message.text());
+        quote((message.urgent() ? "Critical alert: " : "Notification: ") + message.title(), message.text());
     }
 
     private synchronized void quote(String heading, String text) {

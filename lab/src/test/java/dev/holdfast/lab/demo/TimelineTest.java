@@ -21,7 +21,7 @@ class TimelineTest {
     void printsPlainTextToFile() {
         Timeline timeline = timeline(/* terminal= */ false);
 
-        timeline.chapter("2. A cable is pulled");
+        timeline.chapter("2. Unplug a network cable");
         now = now.plusSeconds(65);
         timeline.event("cube02 answers.");
         timeline.message(new Message("cube01 is down", /* urgent= */ true, "Switch it on."));
@@ -29,9 +29,9 @@ class TimelineTest {
 
         assertThat(printed.toString(UTF_8)).isEqualTo("""
 
-            2. A cable is pulled
+            2. Unplug a network cable
              1:05  cube02 answers.
-             1:05  Urgent message: cube01 is down
+             1:05  Critical alert: cube01 is down
                    | Switch it on.
              1:05  cube02$ holdfast status
                    | cube01 is down.
