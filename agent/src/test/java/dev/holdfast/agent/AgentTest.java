@@ -274,7 +274,7 @@ class AgentTest {
         writeConfig(INVALID_PRIORITY, "VI_2");
         assertThat(cli.run(reload)).isEqualTo(ExitCode.CONFIGURATION);
         assertThat(printed.toString())
-                .contains("error: " + configFile, "priority = 300 is not accepted", "Not reloaded");
+                .contains("error: " + configFile, "priority = 300 is not accepted", "The reload failed");
         assertThat(problemCodes()).contains("configuration-rejected");
 
         writeConfig(120, "VI_2");
@@ -442,7 +442,7 @@ class AgentTest {
         assertThat(httpGet("/healthz").statusCode()).isEqualTo(503);
         assertThat(httpGet("/api/v1/status").statusCode()).isEqualTo(503);
         assertThat(httpGet("/metrics").body()).contains("holdfast_up 0.0").doesNotContain("holdfast_vrrp_state");
-        assertThatThrownBy(this::fetchStatus).hasMessage("the agent's event loop does not answer");
+        assertThatThrownBy(this::fetchStatus).hasMessage("the agent's event loop is not responding");
     }
 
     @Test

@@ -112,7 +112,7 @@ class HandoverHandlerTest {
 
         assertThat(handOver()).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString().lines())
-                .containsExactly("holdfast: VI_1: nobody took over within 0.61 s; this host is MASTER as before");
+                .containsExactly("holdfast: VI_1: no other host took over within 0.61 s, so this host remains MASTER");
         assertThat(out.toString().lines()).containsExactly("VI_2: 10.0.0.61 took over after 0.61 s");
     }
 
@@ -122,13 +122,13 @@ class HandoverHandlerTest {
 
         assertThat(handOver("VI_1")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString())
-                .startsWith("holdfast: VI_1: is BACKUP on this host, not MASTER: there is nothing to hand over");
+                .startsWith("holdfast: VI_1: this host is in state BACKUP, not MASTER, so there is nothing to hand over");
     }
 
     @Test
     void failsIfNoInstanceIsMaster() {
         assertThat(handOver()).isEqualTo(ExitCode.FAILED);
-        assertThat(err.toString()).startsWith("holdfast: no instance is MASTER on this host");
+        assertThat(err.toString()).startsWith("holdfast: this host is not the MASTER of any instance");
     }
 
     @Test

@@ -146,7 +146,7 @@ class AlertsTest {
         Host second = join(lab.host("b"), a);
         AgentProcess b = AgentProcess.start(second, second.read(FILE));
         awaitConnected(a, b);
-        assertThat(a.tryCommand("alerts", "test").err()).contains("has no receiver");
+        assertThat(a.tryCommand("alerts", "test").err()).contains("no alert receiver is configured");
 
         a.host().write(FILE, a.host().read(FILE) + ntfy.keys());
         a.host().exec("chmod", "644", FILE);

@@ -67,7 +67,7 @@ class ClientsServedTest {
         System.out.println(doctor);
         assertThat(doctor.lines())
                 .contains(
-                        "not measured: IP protocol 50 (ESP), which your encrypted networks need between the hosts: secure. With ufw: sudo ufw allow proto esp from NETWORK");
+                        "Not tested: IP protocol 50 (ESP), which encrypted overlay networks need between the hosts (secure). To allow it in ufw, run: sudo ufw allow proto esp from NETWORK");
         doctor.lines()
                 .filter(line -> line.strip().startsWith("nft insert"))
                 .forEach(line -> holder.host().exec("sh", "-c", line));

@@ -26,7 +26,7 @@ class ContainerTest {
     private static final Duration SOON = Duration.ofSeconds(90);
     private static final Duration LONG = Duration.ofMinutes(5);
     private static final String AGENT = "agent.Main run";
-    private static final String START = "To start Holdfast: sudo docker compose up -d";
+    private static final String START = "To start Holdfast, run: sudo docker compose up -d";
 
     /** Lab hosts share one file system, so the host's paths of the volumes change. Nothing else does. */
     private static void install(Dockerd engine) throws IOException {
@@ -93,7 +93,7 @@ class ContainerTest {
                             other,
                             "docker -H %s exec holdfast holdfast token | docker-compose run --rm -T holdfast join --token-file - %s"
                                     .formatted(first.url(), Router.VIP)))
-                    .contains("Joined as " + other.host().name(), START)
+                    .contains("Joined the cluster as " + other.host().name(), START)
                     .doesNotContain("sudo holdfast");
             on(other, "docker-compose up -d");
         }

@@ -55,9 +55,9 @@ class DoctorTest {
         Command.Output output = doctor(host, config);
         assertThat(output.out())
                 .as(output.err())
-                .startsWith("Nothing to complain about")
+                .startsWith("No problems found")
                 .contains(
-                        "not measured: packets between the hosts: no agent runs here", "--verbose prints the commands")
+                        "Not tested: traffic between the hosts (the agent is not running)", "add --verbose to print the commands")
                 .doesNotContain("ufw allow");
         assertThat(output.exit()).isZero();
     }
@@ -74,7 +74,7 @@ class DoctorTest {
     private static void runFixes(Host host, Command.Output output) {
         output.out()
                 .lines()
-                .takeWhile(line -> !line.startsWith("not measured"))
+                .takeWhile(line -> !line.startsWith("Not tested"))
                 .filter(line -> line.startsWith("    ") && !line.contains("holdfast doctor"))
                 // Advice in a sentence is no command, and these hosts have no Docker to start.
                 .filter(line -> !line.endsWith(".") && !line.contains("start docker"))
@@ -144,7 +144,7 @@ class DoctorTest {
                 .replaceAll(" \\[firewall-drops]\n +", ". ")
                 .lines()
                 .filter(line -> line.contains("do not reach")
-                        || line.startsWith("not measured")
+                        || line.startsWith("Not tested")
                         || line.endsWith("[host-not-joined]")
                         || line.endsWith("[host-unreachable]"))
                 .map(line -> line.replaceAll("^error: [^(]*(?=\\()| \\[.*]$", ""))
@@ -190,7 +190,7 @@ class DoctorTest {
         b.exec("iptables", "-A", "OUTPUT", "-d", "224.0.0.18", "-j", "DROP");
         b.exec("iptables", "-A", "INPUT", "-p", "tcp", "--dport", "7946", "-j", "REJECT");
         b.exec("iptables", "-A", "INPUT", "-p", "udp", "-m", "conntrack", "--ctstate", "INVALID", "-j", "DROP");
-        String intoA = " from b do not reach a. The firewall of a or the network drops them.";
+        String intoA = " from b do not reach a. They are dropped by the firewall on a or by the network.";
         Command.Output output = awaitLost(
                 agentA,
                 "(IP protocol 112, ff02::12)" + intoA,
@@ -198,10 +198,10 @@ class DoctorTest {
                 "(9652/tcp)" + intoA,
                 "(2377/tcp)" + intoA,
                 "(4789/udp)" + intoA,
-                "(7946/udp) from a do not reach b. The firewall of a drops them on the way out.",
-                "(IP protocol 112, 224.0.0.18) from b do not reach a. The firewall of b drops them on the way out.",
-                "(7946/tcp) from a do not reach b. The firewall of b or the network drops them.");
-        assertThat(output.out()).contains("# on b: it prints the command");
+                "(7946/udp) from a do not reach b. An outbound firewall rule on a drops them.",
+                "(IP protocol 112, 224.0.0.18) from b do not reach a. An outbound firewall rule on b drops them.",
+                "(7946/tcp) from a do not reach b. They are dropped by the firewall on b or by the network.");
+        assertThat(output.out()).contains("# run this on b to get the command");
 
         // The printed commands open a's firewall, so only the new faults remain.
         runFixes(a, output);
@@ -214,7 +214,7 @@ class DoctorTest {
                 () -> agentA.cluster().path("problems").findValuesAsText("code").contains("two-masters"));
         output = awaitLost(
                 agentA,
-                "(IP protocol 112, unicast) from a do not reach b. The firewall of b or the network drops them.",
+                "(IP protocol 112, unicast) from a do not reach b. They are dropped by the firewall on b or by the network.",
                 "(4789/udp) from a do not reach b, but small ones do");
         assertThat(findings(output)).contains("two-masters", "firewall-drops", "large-packets-lost");
 

@@ -245,10 +245,10 @@ enum Fault {
             TinyDisk.fill(agent);
             Instant restored = unplugAndPlug(routers);
             awaitLogged(
-                    routers.first(), said, "run/state can't be written and is out of date: No space left on device");
+                    routers.first(), said, "run/state, so it is out of date: No space left on device");
             routers.assertStableSince(restored);
             TinyDisk.free(agent);
-            awaitLogged(routers.first(), said, "run/state can be written again");
+            awaitLogged(routers.first(), said, "run/state is writable again");
             assertThat(TinyDisk.stateFile(agent)).contains("INSTANCE VI_4 MASTER 200", "INSTANCE VI_6 MASTER 200");
             return restored;
         }
@@ -263,9 +263,9 @@ enum Fault {
                 Instant restored = unplugAndPlug(routers);
                 routers.awaitHolders(Set.of(routers.first()));
                 awaitLogged(
-                        routers.first(), said, "run/state can't be written and is out of date: Too many open files");
+                        routers.first(), said, "run/state, so it is out of date: Too many open files");
                 Descriptors.restore(agent);
-                awaitLogged(routers.first(), said, "run/state can be written again");
+                awaitLogged(routers.first(), said, "run/state is writable again");
                 return restored;
             } finally {
                 Descriptors.restore(agent);

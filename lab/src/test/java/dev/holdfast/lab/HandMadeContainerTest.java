@@ -117,7 +117,7 @@ class HandMadeContainerTest {
         assertThat(holdfast(engine, "whatif --lose a")).contains(warning);
 
         on(engine, "echo holdfast.swarm.enabled = false >>etc/holdfast.conf; docker exec holdfast holdfast reload");
-        awaitDoctor(engine, "Nothing to complain about");
+        awaitDoctor(engine, "No problems found");
     }
 
     @Test
@@ -135,7 +135,7 @@ class HandMadeContainerTest {
         assertThat(runOnce(b, line).lines())
                 .containsSubsequence(
                         "error: wrong-token: " + VIP
-                                + " has another token; print it there: sudo docker exec -it holdfast holdfast token",
+                                + " uses a different cluster token; to print it, run 'sudo docker exec -it holdfast holdfast token' on that host",
                         "3");
         on(b, ContainerImage.readmeLine(b));
 

@@ -114,7 +114,7 @@ class HandOverTest {
         Instant asked = Instant.now();
         assertThat(master.tryCommand("handover")).satisfies(result -> {
             assertThat(result.exit()).isEqualTo(1);
-            assertThat(result.err()).contains("nobody took over").contains("MASTER as before");
+            assertThat(result.err()).contains("no other host took over").contains("remains MASTER");
         });
 
         master.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);

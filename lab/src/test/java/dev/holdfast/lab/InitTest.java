@@ -145,7 +145,7 @@ class InitTest {
                                 "--output",
                                 "-")
                         .err())
-                .contains("does not list every node's address on the network of lan");
+                .contains("does not list an address for every node on the network of lan");
         Command.Output printed = host.run(
                 "env",
                 "DOCKER_HOST=" + engine.url(),

@@ -117,8 +117,8 @@ class JoinTest {
 
         // Hosts of the lab share the machine's name, as those from one image do.
         assertThat(join(second, Router.VIP, token).orThrow().out())
-                .startsWith("Joined as")
-                .contains("-2, with the priority 90");
+                .startsWith("Joined the cluster as")
+                .contains("-2, with priority 90");
         assertThat(second.exec("stat", "-c", "%a", SECRET, FILE)).isEqualTo("600\n600\n");
         AgentProcess b = start(second);
         awaitCluster(a, b);
@@ -137,7 +137,7 @@ class JoinTest {
         String token = a.command("token");
         Host b = lab.host("b");
 
-        assertThat(join(b, Router.VIP, token).orThrow().err()).contains("/bin/true", "left out");
+        assertThat(join(b, Router.VIP, token).orThrow().err()).contains("/bin/true", "were not copied");
         assertThat(b.read(FILE)).doesNotContain("/bin/true");
 
         String atTerminal = AgentProcess.executable() + " join " + Router.VIP + " --force --output " + FILE;
@@ -163,7 +163,7 @@ class JoinTest {
 
         c.command("maintenance", "on");
         c.terminate();
-        assertThat(b.command("set", "alerts", RECEIVER + "/hush-new")).contains("c does not answer");
+        assertThat(b.command("set", "alerts", RECEIVER + "/hush-new")).contains("c is unreachable");
         b.command("set", "policy", "observe");
         assertThat(b.tryCommand("set", "witnesses", Router.VIP).err()).contains("invalid-value");
         awaitMessage(messages, "/hush-old", "alert URL has changed");
@@ -182,7 +182,7 @@ class JoinTest {
                 .doesNotContain("a has joined");
 
         b.reload(b.host().read(FILE) + "holdfast.swarm.heal.policy = guarded\n");
-        assertThat(b.command("get")).containsPattern("policy +guarded +this host's file");
+        assertThat(b.command("get")).containsPattern("policy +guarded +local file");
         assertThat(a.command("status")).contains("guarded on b; observe on a and c");
         assertThat(a.tryCommand("doctor").out()).contains("guarded on b; observe on a and c");
         assertThat(a.log() + b.log() + a.cluster() + a.command("get")).doesNotContain("hush");
@@ -353,7 +353,7 @@ class JoinTest {
                         .err()
                         .strip())
                 .isEqualTo(
-                        "warning: this lasts only until Holdfast restarts, because its state directory can't be written");
+                        "warning: the state directory is not writable, so this change will be lost when Holdfast restarts");
         Await.until("the address to go", LIMIT, () -> !host.holds(Router.VIP));
 
         assertThat(agent.tryCommand("maintenance", "off").orThrow().err()).isEmpty();
@@ -458,7 +458,7 @@ class JoinTest {
         FakeClock.set(second, Duration.ofDays(-400));
         String token = a.command("token");
         assertThat(a.command("token")).isEqualTo(token);
-        assertThat(join(second, first.address(), token).orThrow().out()).contains("priority 100. Kept", "Reloaded");
+        assertThat(join(second, first.address(), token).orThrow().out()).contains("priority 100. Kept", "Configuration reloaded");
         assertAlwaysBackup(a, b);
         assertThat(a.tryCommand("status").out()).contains("advertisements-unsigned", "holdfast sign");
         assertThat(a.tryCommand("sign", "--yes").err()).contains("not-joined: " + third.address());

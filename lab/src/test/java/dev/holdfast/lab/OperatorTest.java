@@ -69,7 +69,7 @@ class OperatorTest {
 
         Command.Output ordered = agentB.tryCommand(Duration.ofMinutes(4), "heal", "now", "--yes");
         assertThat(ordered.ok()).as("%s %s", ordered.out(), ordered.err()).isTrue();
-        assertThat(ordered.out()).contains("does not answer", b.address(), "healed, this host leads the Swarm");
+        assertThat(ordered.out()).contains("unreachable", b.address(), "The Swarm has recovered");
         Await.until("b to lead", LIMIT, () -> Swarm.leads(engineB));
         Await.untilEqual("b's secrets", LIMIT, () -> Swarm.secrets(engineB), List.of("password"));
         assertThat(engineB.forceCalls()).isOne();

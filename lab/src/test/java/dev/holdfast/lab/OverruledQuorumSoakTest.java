@@ -71,7 +71,7 @@ class OverruledQuorumSoakTest {
             assertThat(Files.getPosixFilePermissions(tool.host().folder().resolve(KEPT)))
                     .isEqualTo(PosixFilePermissions.fromString("rw-------"));
             assertThat(agent.command("dropped", "changed")).contains(PASSWORD);
-            assertThat(agent.command("dropped", "key")).contains("not kept");
+            assertThat(agent.command("dropped", "key")).contains("was not saved");
             Swarm.createSecret(tool, "key", "1234");
             assertThat(agent.command("dropped")).doesNotContain("secret key");
             assertThat(agent.command("dropped", "--dismiss")).contains("Dismissed");

@@ -12,7 +12,7 @@ import picocli.CommandLine.ParseResult;
 
 /**
  * Implements {@code holdfast address allow} and {@code holdfast address remove}, which edit the cluster-wide
- * list of virtual addresses that containers may claim with the label {@code holdfast.address}.
+ * list of service VIPs that containers may claim with the label {@code holdfast.address}.
  *
  * @param allows true for {@code address allow}, false for {@code address remove}
  */
@@ -51,10 +51,10 @@ record AddressCommand(Output output, boolean allows) implements Subcommand {
                         new ControlCommands.AddressRequest(address.toString()),
                         ControlServer.Empty.class);
         output.out()
-                .println(address + (allows ? " is allowed." : " is no longer allowed.")
-                        + " The other hosts learn that from this one.");
+                .println(address + (allows ? " is now allowed" : " is no longer allowed")
+                        + " as a service VIP. The change will be replicated to the other hosts.");
         if (allows) {
-            output.out().println("Give the containers the label holdfast.address=" + address);
+            output.out().println("To use it, add this label to the containers: holdfast.address=" + address);
         }
         return ExitCode.DONE;
     }

@@ -35,14 +35,14 @@ record AlertsTestCommand(Output output) implements Subcommand {
         ClusterReport cluster = agent.send("status-all", ClusterReport.class);
         if (results.isEmpty()) {
             return output.reportFailure(
-                    "the running agent has no receiver. To give all hosts one: sudo holdfast set alerts URL");
+                    "no alert receiver is configured. To set one for all hosts, run: sudo holdfast set alerts URL");
         }
         ExitCode exitCode = ExitCode.DONE;
         for (Alerts.TestResult result : results) {
             if (result.failure().isEmpty()) {
-                output.out().println("Sent by " + result.receiver() + ".");
+                output.out().println("Sent a test notification via " + result.receiver() + ".");
             } else {
-                exitCode = output.reportFailure("not sent by " + result.receiver() + ": "
+                exitCode = output.reportFailure("could not send the test notification via " + result.receiver() + ": "
                         + result.failure().get());
                 result.output().forEach(output.err()::println);
             }
@@ -51,7 +51,8 @@ record AlertsTestCommand(Output output) implements Subcommand {
                 .filter(AlertsTestCommand::isUntestedAlertProblem)
                 .forEach(finding -> output.err().println("warning: " + finding.text()));
         if (cluster.peers().isEmpty()) {
-            output.err().println("warning: no other host has joined, so nobody would tell you that this one is lost");
+            output.err().println("warning: no other host has joined the cluster, so"
+                    + " you will not be alerted if this host fails");
         }
         return exitCode;
     }

@@ -68,7 +68,7 @@ record CheckCommand(Output output) implements Subcommand {
     public ExitCode run(ParseResult parsed) throws ConfigException {
         Path file = parsed.matchedPositionalValue(0, ConfigFileOptions.file(parsed));
         if (parsed.hasMatchedPositional(0) && ConfigFileOptions.isFileSpecified(parsed)) {
-            throw new ParameterException(parsed.commandSpec().commandLine(), "one file at a time");
+            throw new ParameterException(parsed.commandSpec().commandLine(), "specify the file either as an argument or with an option, not both");
         }
         LoadedConfig loaded = parsed.hasMatchedPositional(0)
                 ? ConfigLoader.loadForCheck(file)
@@ -79,7 +79,7 @@ record CheckCommand(Output output) implements Subcommand {
                 .toList();
         output.printWarnings(warnings);
         if (strict && warnings.stream().anyMatch(CheckCommand::isMissingKey)) {
-            output.err().println(file + ": the agent can't use this file, because it can't read a key");
+            output.err().println(file + ": the agent would not start, because a key file cannot be read");
             return ExitCode.CONFIGURATION;
         }
         int scriptErrors =
@@ -99,7 +99,7 @@ record CheckCommand(Output output) implements Subcommand {
                 warnings.stream().anyMatch(warning -> warning.reason() == ConfigWarning.WarningReason.SCRIPT_NOT_RUN);
         int instances = loaded.config().vrrp().instances().size();
         output.out()
-                .println(file + (skipsScript ? ": usable, but a script is not run; " : ": good, ")
+                .println(file + (skipsScript ? ": valid, but a script will not be run; " : ": valid, ")
                         + pluralize(instances, "instance") + ", "
                         + pluralize(warnings.size() + risks.size(), "warning"));
     }

@@ -176,10 +176,10 @@ public final class Cli {
             if (next == null) {
                 if (command.getParent() == null && SYSTEMD_COMMANDS.containsKey(word)) {
                     throw new ParameterException(
-                            command, "the service manager does that: " + SYSTEMD_COMMANDS.get(word));
+                            command, "there is no " + word + " command; instead, run: " + SYSTEMD_COMMANDS.get(word));
                 }
                 throw new ParameterException(
-                        command, "there is no command " + word + Suggestions.didYouMean(word, subcommands.keySet()));
+                        command, "unknown command '" + word + "'" + Suggestions.didYouMean(word, subcommands.keySet()));
             }
             command = next;
         }
@@ -216,7 +216,7 @@ public final class Cli {
             default ->
                 throw new ParameterException(
                         command.commandLine(),
-                        "a command is missing: one of "
+                        "missing subcommand; expected one of: "
                                 + String.join(", ", command.subcommands().keySet()));
         };
     }

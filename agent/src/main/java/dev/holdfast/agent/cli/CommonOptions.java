@@ -70,7 +70,7 @@ final class CommonOptions {
         try {
             return Path.of(text);
         } catch (InvalidPathException e) {
-            throw new CommandLine.TypeConversionException("not a path: " + e.getMessage());
+            throw new CommandLine.TypeConversionException("invalid path: " + e.getMessage());
         }
     }
 }

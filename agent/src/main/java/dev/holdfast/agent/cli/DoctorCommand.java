@@ -97,7 +97,7 @@ record DoctorCommand(Output output) implements Subcommand {
                 FindingCode.AGENT_NOT_RUNNING,
                 file.toString(),
                 "The agent is not running",
-                "This host can't hold an address.",
+                "This host cannot own a VIP or recover the Swarm.",
                 ControlClient.START_COMMAND);
         return new Doctor.Result(
                 result.checks() + 1,
@@ -110,7 +110,7 @@ record DoctorCommand(Output output) implements Subcommand {
     /** Shows progress, because the checks take some seconds. */
     private void printProgress(String check) {
         if (output.terminal().isInteractive()) {
-            output.err().println("checking " + check + " ...");
+            output.err().println("Checking " + check + "...");
         }
     }
 
@@ -128,20 +128,21 @@ record DoctorCommand(Output output) implements Subcommand {
         StringBuilder text = new StringBuilder();
         text.append(TextFormat.findings(result.findings()));
         if (result.findings().stream().anyMatch(Finding::isProblem)) {
-            text.append("Most of these commands need a root shell: sudo -i\n");
+            text.append("Most of these commands must be run as root, for example after sudo -i.\n");
         } else {
-            text.append("Nothing to complain about: ")
+            text.append("No problems found in ")
                     .append(result.checks())
-                    .append(cluster.isPresent() ? " checks.\n" : " checks. But no agent is running here.\n");
+                    .append(cluster.isPresent() ? " checks.\n" : " checks, but the agent is not running.\n");
         }
         result.untestedTraffic()
-                .forEach(check -> text.append("not measured: ").append(check).append('\n'));
+                .forEach(check -> text.append("Not tested: ").append(check).append('\n'));
         boolean portBlocked = cluster.filter(ClusterReport::hasOneWayHost).isPresent();
         if (!result.firewallCommands().isEmpty() && !verbose && !portBlocked) {
-            text.append("If you suspect a firewall, --verbose prints the commands that open it.\n");
+            text.append("If you suspect a firewall, add --verbose to print"
+                    + " the commands that open the required ports.\n");
         } else if (!result.firewallCommands().isEmpty()) {
             String lines = String.join("\n", result.firewallCommands());
-            text.append("If the hosts have a firewall, one of these lines opens it. Run it on each host");
+            text.append("To open the required ports, run the line that matches your firewall on each host");
             if (lines.contains(Doctor.SUBNET_PLACEHOLDER)) {
                 text.append(". Replace NETWORK with the hosts' subnet, such as 192.168.1.0/24");
             }
@@ -149,7 +150,7 @@ record DoctorCommand(Output output) implements Subcommand {
         }
         if (verbose) {
             result.skippedChecks()
-                    .forEach(check -> text.append("not checked: ").append(check).append('\n'));
+                    .forEach(check -> text.append("Skipped: ").append(check).append('\n'));
         }
         return text.toString();
     }

@@ -15,7 +15,7 @@ import picocli.CommandLine.ParseResult;
 /**
  * Implements {@code holdfast dropped}, which lists, shows or dismisses {@link DroppedChange}s.
  *
- * <p>After a force, the Swarm continues from one manager's Raft state. Changes that only the other managers had are
+ * <p>After a forced recovery, the Swarm continues from one manager's Raft state. Changes that only the other managers had are
  * lost; the agents save them so that an operator can repeat them.
  */
 record DroppedCommand(Output output) implements Subcommand {
@@ -43,7 +43,7 @@ record DroppedCommand(Output output) implements Subcommand {
         Optional<String> name = CommonOptions.optionalArgument(parsed);
         if (parsed.hasMatchedOption("--dismiss")) {
             if (name.isPresent()) {
-                throw new ParameterException(parsed.commandSpec().commandLine(), "--dismiss takes no name");
+                throw new ParameterException(parsed.commandSpec().commandLine(), "--dismiss applies to all changes, and cannot be combined with a name");
             }
             return dismiss(agent);
         }
@@ -51,7 +51,8 @@ record DroppedCommand(Output output) implements Subcommand {
                 .filter(change -> name.isEmpty() || change.name().equals(name.get()))
                 .toList();
         if (changes.isEmpty()) {
-            output.out().println("This host has kept no such change. If another one has, holdfast status names it.");
+            output.out().println("No discarded changes" + name.map(wanted -> " to " + wanted).orElse("")
+                    + " are saved on this host. If another host has any, 'holdfast status' shows which one.");
             return name.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
         for (DroppedChange change : changes) {
@@ -59,7 +60,7 @@ record DroppedCommand(Output output) implements Subcommand {
             if (name.isPresent() && change.type() != DroppedChange.ChangeType.REMOVED) {
                 Optional<String> json = agent.send("dropped-spec", change, DroppedHandler.SpecResponse.class)
                         .json();
-                output.out().print(json.orElse("Its spec was not kept: it is secret, or too large.") + "\n");
+                output.out().print(json.orElse("The spec was not saved, because it is secret or too large.") + "\n");
             }
         }
         return ExitCode.DONE;
@@ -70,9 +71,9 @@ record DroppedCommand(Output output) implements Subcommand {
                 .unreachableHosts();
         if (!unreachableHosts.isEmpty()) {
             throw new ControlException(
-                    "no answer from " + String.join(", ", unreachableHosts) + "; run this again when they are back");
+                    "could not reach " + String.join(", ", unreachableHosts) + "; run this command again when all hosts are up");
         }
-        output.out().println("Dismissed.");
+        output.out().println("Dismissed the discarded changes on all hosts.");
         return ExitCode.DONE;
     }
 }

@@ -42,15 +42,17 @@ record ForgetCommand(Output output) implements Subcommand {
 
     /** Returns the confirmation and the remaining steps, given the status from before the host was forgotten. */
     static String describe(String host, ClusterReport cluster) {
-        String when = cluster.presence().hasLeader() ? "" : ", once holdfast status shows a leader again";
+        String when = cluster.presence().hasLeader() ? "" : " after the Swarm has a leader again";
         String removal = findSwarmNode(host, cluster)
-                .map(node -> "It is still a node of the Swarm. To finish, run this on a manager" + when + ":\n"
+                .map(node -> node + " is still a Swarm node, and can remain one without Holdfast.\n"
+                        + "If you are retiring it permanently, run these commands on a manager" + when + ":\n"
                         + String.join("\n", Advice.removeNode(node)).indent(4))
                 .orElse("");
         String services = cluster.has(FindingCode.DATA_HOST_UNAVAILABLE)
-                ? "Some services wait for a host that has their data. holdfast status shows how to start them without it.\n"
+                ? "Some services are down because the host with their data is unavailable."
+                        + " Run 'holdfast status' to see how to start them without that data.\n"
                 : "";
-        return host + " is forgotten. The other hosts learn that from this one.\n" + removal + services;
+        return "Removed " + host + " from the Holdfast cluster. The change will be replicated to the other hosts.\n" + removal + services;
     }
 
     /** Returns the Swarm's name for the host, if that is safe in a command. */

@@ -42,7 +42,7 @@ record GetCommand(Output output) implements Subcommand {
             settings.filter(setting -> setting.key() == requestedKey.get())
                     .forEach(setting -> output.printText(setting.value() + "\n"));
         } else {
-            output.printText(TextFormat.table(List.of("KEY", "VALUE", "FROM"), settings.map(GetCommand::toRow)));
+            output.printText(TextFormat.table(List.of("KEY", "VALUE", "SOURCE"), settings.map(GetCommand::toRow)));
         }
         return ExitCode.DONE;
     }
@@ -54,11 +54,11 @@ record GetCommand(Output output) implements Subcommand {
                     .map(GetCommand::withoutSecrets)
                     .orElse(value);
         }
-        String source = setting.inFile() ? "this host's file" : "the cluster";
+        String source = setting.inFile() ? "local file" : "cluster";
         return List.of(
                 setting.key().label(),
                 value,
-                setting.overridesCluster() ? source + "; the cluster's value differs" : source);
+                setting.overridesCluster() ? source + " (overrides the cluster's value)" : source);
     }
 
     /** Keeps only the scheme, host and port, because the login, path and query may be secrets. */

@@ -10,10 +10,10 @@ import picocli.CommandLine.ParseResult;
 
 /**
  * Implements {@code holdfast handover}, which asks the agent to pass the VRRP MASTER role, and with it the
- * virtual addresses, to another host. The command fails unless every selected instance was handed over.
+ * VIPs, to another host. The command fails unless every selected instance was handed over.
  */
 record HandoverCommand(Output output) implements Subcommand {
-    /** Covers the longest hand-over: twice VRRP's maximum Skew_Time of 40.95 s, plus a margin. */
+    /** Covers the longest handover: twice VRRP's maximum Skew_Time of 40.95 s, plus a margin. */
     static final Duration TIMEOUT = Duration.ofSeconds(100);
 
     @Override

@@ -10,7 +10,7 @@ import picocli.CommandLine.ParseResult;
 
 /**
  * Implements {@code holdfast heal now}, with which an operator forces a new Swarm cluster from this host without
- * waiting for automatic healing. The command prints a preview and asks for confirmation first.
+ * waiting for automatic recovery. The command prints a preview and asks for confirmation first.
  */
 record HealNowCommand(Output output) implements Subcommand {
     private static final Duration PREVIEW_TIMEOUT = Duration.ofSeconds(100);
@@ -46,10 +46,11 @@ record HealNowCommand(Output output) implements Subcommand {
         output.printText(describePreview(preview));
         output.out().flush();
         if (!preview.wouldForce()) {
-            return output.reportFailure("nothing was done: " + preview.explanation());
+            return output.reportFailure("nothing was changed: " + preview.explanation());
         }
         if (!parsed.hasMatchedOption("--yes") && !userConfirms()) {
-            return output.reportFailure("nothing was done: answer yes at a terminal, or use --yes");
+            return output.reportFailure("the recovery was not confirmed, so nothing was"
+                    + " changed; answer yes at the prompt, or use --yes");
         }
         HealNow.Outcome outcome = new ControlClient(runDir, HEAL_TIMEOUT).send("heal-now", HealNow.Outcome.class);
         String text = describeOutcome(outcome);
@@ -63,7 +64,7 @@ record HealNowCommand(Output output) implements Subcommand {
     private boolean userConfirms() {
         return output.terminal().isInteractive()
                 && output.terminal()
-                        .ask("\nForce a new cluster from this host now? Type yes: ")
+                        .ask("\nForce a new cluster from this host now? Type 'yes' to continue: ")
                         .filter(answer -> answer.strip().equals("yes"))
                         .isPresent();
     }
@@ -77,25 +78,26 @@ record HealNowCommand(Output output) implements Subcommand {
                 .append('\n');
         for (HealNow.OtherManager manager : preview.managers()) {
             String reachability = switch (manager.liveness()) {
-                case ANSWERS -> "answers";
-                case SILENT -> "does not answer";
-                case NOT_ASKED -> "could not be asked";
+                case ANSWERS -> "reachable";
+                case SILENT -> "unreachable";
+                case NOT_ASKED -> "not probed";
             };
             text.append("Manager %s: %s\n".formatted(manager.name(), reachability));
         }
         for (HealNow.OverriddenCondition condition : preview.overridden()) {
-            text.append("Condition [%s]: %s; heal now overrides it\n".formatted(condition.reason(), condition.text()));
+            text.append("Overridden safety check: %s [%s]\n".formatted(condition.text(), condition.reason()));
         }
         if (preview.wouldForce()) {
-            text.append("\nThis command makes this host the only manager of the Swarm, advertising ")
+            text.append("\nThis command makes this host the only manager of the Swarm, with the advertise address ")
                     .append(preview.advertise().orElseThrow())
-                    .append(". Services, secrets, configs and networks stay as this host knows them.\n")
-                    .append("It stops the service containers here, and restarts Docker,")
-                    .append(" which stops the other containers too.\n")
-                    .append("If a majority of managers still runs where this host can't reach it, all changes that it")
-                    .append(" makes from now on will be lost.\n");
+                    .append(". The Swarm keeps this host's copy of the services, secrets, configs and networks.\n")
+                    .append("The recovery stops the service containers on this host, and normally restarts Docker,")
+                    .append(" which also stops all other containers.\n")
+                    .append("If a majority of the managers is still running behind"
+                            + " a network partition, this causes split-brain,")
+                    .append(" and their changes from now on will be discarded.\n");
         } else {
-            text.append("\nThis command can't heal here [%s]: %s\n".formatted(preview.reason(), preview.explanation()));
+            text.append("\nThis host cannot force a new cluster: %s [%s]\n".formatted(preview.explanation(), preview.reason()));
         }
         return text.toString();
     }
@@ -104,15 +106,16 @@ record HealNowCommand(Output output) implements Subcommand {
         return switch (outcome.result()) {
             case SUCCESS -> {
                 if (outcome.networkWorks()) {
-                    yield "healed, this host leads the Swarm (" + outcome.detail()
-                            + "). The services restart now; docker service ls shows when they run";
+                    yield "The Swarm has recovered, and this host is its leader (" + outcome.detail()
+                            + "). The services are restarting; run 'docker service ls' to follow their progress.";
                 }
-                yield "this host leads the Swarm, but its overlay network is dead: restart Docker (" + outcome.detail()
-                        + ")";
+                yield "this host is now the Swarm's leader (" + outcome.detail()
+                        + "), but its overlay networks did not come up. To"
+                        + " fix that, run: sudo systemctl restart docker";
             }
-            case FAILURE -> "the force did not help (" + outcome.detail() + ")";
-            case CANCELLED -> "nothing was forced: " + outcome.detail();
-            case RUNNING, UNKNOWN, INCOMPLETE -> "the result is not known; see: holdfast status";
+            case FAILURE -> "the forced recovery failed: " + outcome.detail();
+            case CANCELLED -> "the forced recovery was canceled: " + outcome.detail();
+            case RUNNING, UNKNOWN, INCOMPLETE -> "the result of the forced recovery is unknown; to check, run: holdfast status";
         };
     }
 }

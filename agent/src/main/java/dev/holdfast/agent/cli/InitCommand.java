@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.api.control.RunDir;
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.cli.init.InitConfigFile;
 import dev.holdfast.agent.cli.init.PolicyChoice;
@@ -37,8 +38,8 @@ import picocli.CommandLine.ParseResult;
  * Implements {@code holdfast init}, which writes a host's first configuration. It handles three cases:
  * <ul>
  * <li>The host has a keepalived.conf: the file is imported.
- * <li>Another host already advertises the virtual address: its VRRP settings are copied from its adverts.
- * <li>The address is free: a new cluster is set up, with a token for {@link JoinCommand}.
+ * <li>Another host already advertises the VIP: its VRRP settings are copied from its advertisements.
+ * <li>The VIP is free: a new cluster is set up, with a token for {@link JoinCommand}.
  * </ul>
  *
  * <p>In the last two cases, {@link InitWizard} collects the settings.
@@ -48,7 +49,8 @@ import picocli.CommandLine.ParseResult;
 record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private static final Path STDOUT = Path.of("-");
     private static final String SHARE_TOKEN_HINT =
-            "Then give them one token: sudo holdfast token on one host, and sudo holdfast join THAT_HOST on the others.";
+            "Then share the cluster token: run 'sudo holdfast token' on one"
+                    + " host, and 'sudo holdfast join THAT_HOST' on the others.";
     private static final String POLICY_MAY_BE_SET =
             "warning: if this host's cluster already has a policy or a witness, it keeps them. To check, run: sudo holdfast get";
     private static final Set<String> UNSUPPORTED_KEEPALIVED_BLOCKS =
@@ -127,17 +129,18 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             boolean force = parsed.hasMatchedOption("--force");
             if (hasExistingConfig && !force) {
                 return output.reportFailure(
-                        file + " is a configuration already; --force replaces it, --output writes another one");
+                        file + " already contains a configuration; use --force to"
+                                + " overwrite it, or --output to write a different file");
             }
             boolean canImport = !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf);
-            if (canImport && confirm(parsed, "Take over " + keepalivedConf + "?", /* defaultAnswer= */ true)) {
+            if (canImport && confirm(parsed, "Import " + keepalivedConf + "?", /* defaultAnswer= */ true)) {
                 return importKeepalived(parsed, policy, file);
             }
 
             if (!parsed.hasMatchedOption("--vip") && !canImport) {
-                String hint = "Coming from keepalived? " + VipScan.describeMissingKeepalivedConf();
+                String hint = "Migrating from keepalived? " + VipScan.describeMissingKeepalivedConf();
                 if (parsed.hasMatchedOption("--yes") || !output.terminal().isInteractive()) {
-                    throw new IllegalArgumentException("--vip ADDRESS[/PREFIX] is missing. " + hint);
+                    throw new IllegalArgumentException("--vip ADDRESS[/PREFIX] is required. " + hint);
                 }
                 output.err().println(hint);
             }
@@ -155,7 +158,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         } catch (ConfigException e) {
             return output.reportInvalidConfig(e);
         } catch (IOException e) {
-            return output.reportFailure(file + " can't be written: " + e);
+            return output.reportFailure("cannot write " + file + ": " + RunDir.describeError(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return output.reportFailure("interrupted");
@@ -180,7 +183,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         boolean hasErrors = imported.warnings().stream().anyMatch(ConfigWarning::isError);
         if (hasErrors && !parsed.hasMatchedOption("--force")) {
             output.err()
-                    .println("Nothing was written. Change these lines and run holdfast init again, or add --force.");
+                    .println("Nothing was written. Fix the errors above and run 'holdfast"
+                            + " init' again, or add --force to import the file anyway.");
             return ExitCode.CONFIGURATION;
         }
         Optional<URI> alertUrl =
@@ -190,7 +194,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 policy,
                 imported.warnings(),
                 file,
-                "Wrote " + file + ", for this host. Run holdfast init on the other hosts too.\n" + SHARE_TOKEN_HINT);
+                "Wrote " + file + ", which applies only to this host. Run 'holdfast init' on the other hosts too.\n" + SHARE_TOKEN_HINT);
         if (file.equals(STDOUT)) {
             return ExitCode.DONE;
         }
@@ -200,7 +204,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (usesUnsupportedFeatures) {
             output.out()
                     .println(
-                            "keepalived also balances load or sets static addresses or routes here. That ends when it stops.");
+                            "keepalived also provides load balancing or static"
+                                    + " addresses, routes or rules on this host. Holdfast does not"
+                                    + " support these, so they will be lost when keepalived stops.");
         }
         boolean switchRecommended = !hasErrors && !usesUnsupportedFeatures;
         return offerSwitchFromKeepalived(parsed, file, switchRecommended);
@@ -222,12 +228,13 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             return services.run();
         }
         output.out()
-                .println("Switch before the next boot, or both programs claim the address:\n    "
+                .println("Switch to Holdfast before the next boot, or both programs will claim the VIP:\n    "
                         + KeepalivedSwitch.MANUAL_COMMAND);
         if (!canSwitch) {
             output.out()
                     .println(
-                            "If keepalived runs in a container, end it with sudo docker stop NAME, and remove it. Then start Holdfast.");
+                            "If keepalived runs in a container, stop it with 'sudo"
+                                    + " docker stop NAME' and remove it, then start Holdfast.");
         }
         return ExitCode.DONE;
     }
@@ -243,19 +250,20 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         boolean joinsExistingRouter = location.master().isPresent();
         String nextSteps;
         if (joinsExistingRouter) {
-            nextSteps = "This host will be a standby for " + address + ", unless you gave it the highest priority.\n"
-                    + "Its adverts are not signed, like the others'. Run holdfast init on those hosts too.\n"
+            nextSteps = "This host will be a BACKUP for " + address + ", unless you gave it the highest priority.\n"
+                    + "Like the existing hosts, it will send unsigned"
+                    + " advertisements. Run 'holdfast init' on those hosts too.\n"
                     + SHARE_TOKEN_HINT;
         } else {
-            // A new cluster can sign its adverts from the start, because every other host will join with the token.
+            // A new cluster can sign its advertisements from the start, because every other host will join with the token.
             draft.setSecret(loadOrCreateSecret(file));
             draft.set("peers.sign-adverts", "always");
-            nextSteps = "Then, on each other host: sudo holdfast join " + address
-                    + "\nIt asks for the token. To print that here: sudo holdfast token";
+            nextSteps = "Next, run this on each of the other hosts: sudo holdfast join " + address
+                    + "\nIt prompts for the cluster token. To print the token, run this here: sudo holdfast token";
             if (file.equals(STDOUT)) {
                 output.err()
-                        .println("Give all hosts the same " + ConfigDraft.secretFile(DefaultPaths.CONFIG_FILE)
-                                + ", with mode 600. To make one: openssl rand -hex 32");
+                        .println("Save the same cluster token in " + ConfigDraft.secretFile(DefaultPaths.CONFIG_FILE)
+                                + " on all hosts, with mode 600. To generate one, run: openssl rand -hex 32");
             }
         }
         checkAndWrite(draft, policy, List.of(), file, "Wrote " + file + ".");
@@ -282,7 +290,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private static ConfigDraft createDraft(ParseResult parsed, Path file, String text, Optional<URI> alerts) {
         String comment = alerts.isEmpty()
                 ? ""
-                : "# Only the first value. To change it on all hosts: sudo holdfast set alerts URL\n";
+                : "# This is only the initial alert URL. To change it on"
+                        + " all hosts, run: sudo holdfast set alerts URL\n";
         ConfigDraft draft = new ConfigDraft(
                 file.equals(STDOUT) ? DefaultPaths.CONFIG_FILE : file, text + HostCommands.adapt(comment));
         alerts.ifPresent(url -> draft.set("alerts.initial-url", url.toString()));
@@ -335,7 +344,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         output.err().print(TextFormat.findings(HostSurvey.inspectSwarm(dockerHost())));
     }
 
-    /** Returns whether a configuration can be made here and will last. If not, says why. */
+    /** Returns whether this process can create a configuration that persists, and prints the reason if it cannot. */
     static boolean checkContainer(Output output, Path file) {
         Optional<Path> folder =
                 Optional.ofNullable(file.toAbsolutePath().getParent()).filter(_ -> !file.equals(STDOUT));

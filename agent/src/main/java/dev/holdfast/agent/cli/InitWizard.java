@@ -39,16 +39,16 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
     private static final String PEERS_FROM_SWARM = "swarm";
 
     /**
-     * The virtual address and what was found in its network.
+     * The VIP and what was found on its network.
      *
-     * @param adverts the adverts received on the interface
-     * @param master the advert of the MASTER to join; empty if no host has the address
+     * @param adverts the advertisements received on the interface
+     * @param master the advertisement of the MASTER to join; empty if no host owns the VIP
      */
     record VipLocation(
             VipAddress vip, InterfaceInfo nic, Set<ObservedAdvert> adverts, Optional<ObservedAdvert> master) {}
 
     /**
-     * Determines the virtual address and its interface, and scans the network for a current holder. An interactive
+     * Determines the VIP and its interface, and scans the network for a current MASTER. An interactive
      * user is asked for another address if this one cannot be used safely.
      *
      * @param force whether to accept an unsafe address with a warning, and treat it as free
@@ -60,7 +60,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
             VipAddress vip = chooseAddress();
             InterfaceInfo nic = chooseInterface(vip);
             if (isInteractive()) {
-                output.err().println("Listening on " + nic.name() + " for other virtual routers, 3 s ...");
+                output.err().println("Listening for other VRRP routers on " + nic.name() + " for 3 s...");
                 output.err().flush();
             }
             Set<ObservedAdvert> adverts = Set.of();
@@ -95,13 +95,13 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
         String address = location.vip().address().toString();
         if (master.isPresent()) {
             output.err()
-                    .println(master.get().source() + " has " + address + " now, with the virtual router id "
-                            + master.get().virtualRouterId() + ". This host joins it.");
+                    .println(master.get().source() + " currently owns " + address + ", with virtual router ID "
+                            + master.get().virtualRouterId() + ". This host will join that virtual router.");
         }
         List<VipAddress> addresses = InitDefaults.allVirtualAddresses(location.vip(), master, host);
         // The first address is the one that the user asked for.
         for (VipAddress extraVip : addresses.subList(1, addresses.size())) {
-            output.err().println("It also advertises " + extraVip.address() + ", which this host will take over too.");
+            output.err().println("It also advertises " + extraVip.address() + ", which will be added to this host's VIPs.");
         }
 
         List<IpAddress> peers = choosePeers(location);
@@ -124,7 +124,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
     Optional<URI> chooseAlertUrl() {
         return optionOrPrompt(
                 "--alerts",
-                "A URL for messages, such as https://ntfy.sh/A-TOPIC-THAT-NOBODY-GUESSES",
+                "URL for notifications, such as https://ntfy.sh/YOUR-SECRET-TOPIC",
                 Optional.of(EffectiveSettings.OFF),
                 EffectiveSettings::parseSharedAlertUrl);
     }
@@ -132,7 +132,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
     private VipAddress chooseAddress() {
         return optionOrPrompt(
                 "--vip",
-                "The virtual address, in this host's network: a free one, or the one that other hosts have already",
+                "Virtual IP (an unused address in this host's subnet, or the VIP that your other hosts already use)",
                 Optional.empty(),
                 text -> InitDefaults.parseVip(text, host));
     }
@@ -140,7 +140,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
     InterfaceInfo chooseInterface(VipAddress vip) {
         Optional<String> defaultName =
                 InitDefaults.findInterface(vip.address(), host).map(InterfaceInfo::name);
-        return optionOrPrompt("--interface", "The network interface", defaultName, this::requireInterface);
+        return optionOrPrompt("--interface", "Network interface", defaultName, this::requireInterface);
     }
 
     private static boolean isUnicast(Optional<ObservedAdvert> master) {
@@ -157,7 +157,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
         List<String> nodes = host.nodeNames().isEmpty() ? List.of(host.hostName()) : host.nodeNames();
         return optionOrPrompt(
                 "--nodes",
-                "The names of all nodes, highest priority first, as in cube01,cube02,cube03",
+                "Names of all hosts, highest priority first (for example, cube01,cube02,cube03)",
                 Optional.of(String.join(",", nodes)),
                 text -> InitDefaults.assignPriorities(splitList(text)));
     }
@@ -185,17 +185,17 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
             throw new InitRefusedException(
                     InitRefusal.PEERS_UNKNOWN,
                     master.source() + " advertises " + location.vip().address()
-                            + " by unicast, and its peers are not known here; name all hosts: --peers ADDRESS,...");
+                            + " by unicast, so its peers cannot be discovered; list all hosts with --peers ADDRESS,...");
         }
         return optionOrPrompt(
                 "--peers",
-                "The addresses of all hosts of this virtual router, which advertises by unicast",
+                "IP addresses of all hosts (required because this virtual router uses unicast)",
                 Optional.empty(),
                 text -> {
                     List<IpAddress> peers = resolvePeers(text, /* required= */ true, family, location.nic());
                     if (!peers.contains(master.source())) {
                         throw new IllegalArgumentException(
-                                master.source() + " is missing from the list; it has the address now");
+                                "the list must include " + master.source() + ", which currently owns the VIP");
                     }
                     return peers;
                 });
@@ -214,17 +214,18 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                 .filter(address -> address.family() == family)
                 .toList();
         if (required && nodeAddresses.isEmpty()) {
-            throw new IllegalArgumentException("--peers swarm: no Swarm here lists the addresses of its nodes");
+            throw new IllegalArgumentException("--peers swarm: cannot get the addresses of the Swarm's"
+                    + " nodes on this host; list them with --peers ADDRESS,...");
         }
         // The Swarm's addresses are usable only if the Swarm runs on the VRRP interface. Otherwise the peers would
-        // reject adverts for their unexpected source address.
+        // reject advertisements for their unexpected source address.
         boolean swarmUsesInterface = nic.addresses().stream().anyMatch(own -> nodeAddresses.contains(own.address()));
         boolean coversAllNodes = nodeAddresses.size() >= host.nodeNames().size();
         boolean usable = swarmUsesInterface && coversAllNodes;
         if (required && !usable) {
             throw new IllegalArgumentException(
-                    "--peers swarm: the Swarm does not list every node's address on the network of " + nic.name()
-                            + "; name them: --peers ADDRESS,...");
+                    "--peers swarm: the Swarm does not list an address for every node on the network of " + nic.name()
+                            + "; list them with --peers ADDRESS,...");
         }
         return usable ? nodeAddresses : List.of();
     }
@@ -235,21 +236,21 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                 return nic;
             }
         }
-        String problem = name.isEmpty() ? "--interface NAME is missing" : "this host has no interface " + name;
+        String problem = name.isEmpty() ? "--interface NAME is required" : "this host has no interface named " + name;
         String available = host.interfaces().stream().map(InterfaceInfo::name).collect(Collectors.joining(", "));
-        throw new IllegalArgumentException(problem + "; it has " + available);
+        throw new IllegalArgumentException(problem + "; available interfaces: " + available);
     }
 
     private int chooseRouterId(VipLocation location) {
         int id = optionOrPrompt(
                 "--virtual-router-id",
-                "The virtual router id",
+                "Virtual router ID",
                 Optional.of(String.valueOf(InitDefaults.findUnusedRouterId(location.adverts()))),
                 InitWizard::parseRouterId);
         for (ObservedAdvert advert : location.adverts()) {
             if (advert.virtualRouterId() == id) {
                 output.err()
-                        .println("warning: " + advert.source() + " uses the virtual router id " + id + " on "
+                        .println("warning: " + advert.source() + " already uses virtual router ID " + id + " on "
                                 + location.nic().name() + " for other addresses");
                 break;
             }
@@ -259,7 +260,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
 
     static int parseRouterId(String text) {
         if (!text.matches("\\d{1,3}") || Integer.parseInt(text) < 1 || Integer.parseInt(text) > MAX_ROUTER_ID) {
-            throw new IllegalArgumentException("\"" + text + "\" is not a virtual router id of 1..255");
+            throw new IllegalArgumentException("\"" + text + "\" is not a valid virtual router ID; use a number from 1 to 255");
         }
         return Integer.parseInt(text);
     }
@@ -282,7 +283,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
             String answer = output.terminal()
                     .ask(question
                             + defaultValue.map(value -> " [" + value + "]: ").orElse(": "))
-                    .orElseThrow(() -> new IllegalArgumentException("no answer, so nothing was written"))
+                    .orElseThrow(() -> new IllegalArgumentException("unexpected end of input; nothing was written"))
                     .strip();
             try {
                 return parser.apply(answer.isEmpty() ? defaultValue.orElse("") : answer);

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.api.control.RunDir;
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.cli.init.JoinClient;
 import dev.holdfast.agent.cli.init.JoinPlan;
@@ -113,15 +114,16 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             InetSocketAddress address = parseAddress(parsed.matchedPositionalValue(0, ""));
             boolean keepSettings = !force && ConfigDraft.hasSettings(file);
             if (file.toString().equals("-")) {
-                throw new IllegalArgumentException("--output needs a file, because the token goes beside it");
+                throw new IllegalArgumentException("--output must name a file, because the cluster token is saved in the same directory");
             }
             if (keepSettings && (parsed.hasMatchedOption("--priority") || parsed.hasMatchedOption("--interface"))) {
                 throw new IllegalArgumentException(
-                        file + " has an interface and a priority already; edit it, or add --force");
+                        file + " already sets the interface and the priority; edit the file, or add --force to replace it");
             }
             if (!force && needsKeepalivedImport(file, keepSettings)) {
                 return output.reportFailure(
-                        "this host has a keepalived.conf; take it over with holdfast init, then join. --force ignores it");
+                        "this host has a keepalived.conf. Import it with 'sudo"
+                                + " holdfast init' before you join, or add --force to ignore it");
             }
             ClusterSecret secret = readToken(parsed);
             LogSetup.silence(PeerChannel.class.getPackage());
@@ -133,7 +135,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         } catch (InitRefusedException | EngineException | GeneralSecurityException e) {
             return output.reportFailure(e.getMessage() + ". Nothing was written");
         } catch (IOException e) {
-            return output.reportFailure(file + " can't be written: " + e);
+            return output.reportFailure("cannot write " + file + ": " + RunDir.describeError(e));
         }
         if (ReloadCommand.isAgentRunningWith(parsed, file)) {
             return new ReloadCommand(output).run(parsed);
@@ -186,12 +188,13 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             if (details.addresses().isEmpty() && !keepSettings) {
                 throw new InitRefusedException(
                         InitRefusal.NO_LINK,
-                        "this host has no address on the cluster's interface; name the right one: --interface NAME");
+                        "this host has no IP address on the interface that was chosen"
+                                + " for the VIP; select another one with --interface NAME");
             }
             client.ask(new PeerRequest.Join(name, details), PeerReply.Done.class);
             draft.commit();
             output.out()
-                    .println("Joined as " + name + ", with the priority " + details.priority() + ". "
+                    .println("Joined the cluster as " + name + ", with priority " + details.priority() + ". "
                             + (keepSettings ? "Kept the settings in " : "Wrote ") + file + ".");
         }
         printFollowUps(name, requestedName, baseConfig, shared, cluster.members());
@@ -201,11 +204,11 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
     private static void requireOtherHost(JoinPlan plan, String contactedName) throws InitRefusedException {
         Optional<Member> contacted = plan.members().entry(contactedName);
         if (contacted.isPresent() && plan.isThisHost(contacted.get())) {
-            throw new InitRefusedException(InitRefusal.ADDRESS_IS_HERE, "that is this host; name another one");
+            throw new InitRefusedException(InitRefusal.ADDRESS_IS_HERE, "the address belongs to this host; use the address of another member");
         }
     }
 
-    /** Adds what a member needs: its name, the token, the members to contact first, and whether to sign adverts. */
+    /** Adds what a member needs: its name, the token, the members to contact first, and whether to sign advertisements. */
     private static void addMembershipSettings(
             ConfigDraft draft, HoldfastConfig baseConfig, String name, ClusterSecret secret, JoinPlan plan) {
         if (!name.equals(baseConfig.node())) {
@@ -228,11 +231,11 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
     private String copySettings(ParseResult parsed, JoinPlan plan, SharedSettings shared, String member, String name)
             throws ConfigException {
         SharedSettings accepted = confirmCommands(parsed, shared, member);
-        accepted.describeHealingAndChecks().forEach(line -> output.out().println("Copies " + line));
+        accepted.describeHealingAndChecks().forEach(line -> output.out().println("Copying " + line));
         SharedSettings adapted =
                 plan.adaptSettings(accepted, name, option(parsed, "--interface"), option(parsed, "--priority"));
-        return "# Holdfast: the settings of " + member
-                + HostCommands.adapt(", for this host. After a change: sudo holdfast reload\n") + adapted.toHocon();
+        return "# Holdfast configuration, copied from " + member
+                + HostCommands.adapt(" and adapted to this host. After editing it, run: sudo holdfast reload\n") + adapted.toHocon();
     }
 
     /** Prints what the operator may still have to do after a successful join. */
@@ -241,8 +244,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             throws ConfigException {
         if (!name.equals(requestedName)) {
             output.err()
-                    .println("warning: a host at another address is called " + requestedName
-                            + " too. If this one replaces it, join again with --node " + requestedName);
+                    .println("warning: another member is already named " + requestedName
+                            + ". If this host replaces it, join again with --node " + requestedName);
         }
         // If the alert URL is only in the contacted member's file, a host that keeps its own settings does not get it.
         boolean hasAlertUrl = baseConfig.alerts().isEnabled()
@@ -250,10 +253,12 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (!hasAlertUrl && shared.load().alerts().isEnabled()) {
             output.err()
                     .println(
-                            "warning: this host sends no messages; to give all hosts a URL: sudo holdfast set alerts URL");
+                            "warning: this host has no alert URL, so it cannot send"
+                                    + " notifications. To set one for all hosts, run: sudo holdfast set alerts URL");
         }
         if (!requiresSignedAdverts(members)) {
-            output.out().println("The adverts are not signed yet. When the last host has joined: sudo holdfast sign");
+            output.out().println("VRRP advertisements are not signed yet. After the"
+                    + " last host has joined, run: sudo holdfast sign");
         }
     }
 
@@ -265,7 +270,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (shared.describePrivilegedSettings().isEmpty()) {
             return shared;
         }
-        output.err().println("These settings of " + member + " would act here with root's rights:");
+        output.err().println("These settings from " + member + " would take effect on this host with root privileges:");
         shared.describePrivilegedSettings().forEach(line -> output.err().println("    " + line));
         output.err().flush();
         if (parsed.hasMatchedOption("--accept-commands")
@@ -274,7 +279,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
         output.err()
                 .println(
-                        "warning: they are left out, so this host runs without them. To copy them, join again with --force --accept-commands");
+                        "warning: these settings were not copied, so this host will run without"
+                                + " them. To copy them, join again with --force --accept-commands");
         return shared.withoutPrivilegedSettings();
     }
 
@@ -289,7 +295,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                 ? new InetSocketAddress(withPort.group(1), Integer.parseInt(withPort.group(2)))
                 : new InetSocketAddress(text, PeersConfig.DEFAULT_PORT);
         if (address.isUnresolved()) {
-            throw new InitRefusedException(InitRefusal.UNREACHABLE, "that is neither an address nor a known host name");
+            throw new InitRefusedException(InitRefusal.UNREACHABLE, "ADDRESS is neither an IP address nor a host name that can be resolved");
         }
         return address;
     }
@@ -299,22 +305,23 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         String text;
         if (tokenFile == null) {
             text = output.terminal()
-                    .askSecret(HostCommands.adapt("The token (sudo holdfast token prints it on the other host): "))
+                    .askSecret(HostCommands.adapt("Cluster token (to print it, run 'sudo holdfast token' on a member): "))
                     .orElseThrow(() -> new IllegalArgumentException(
-                            "the token is missing: --token-file FILE, or - for standard input"));
+                            "the cluster token is required; use --token-file"
+                                    + " FILE, or --token-file - to read it from stdin"));
         } else {
             try (InputStream in = tokenFile.toString().equals("-") ? System.in : Files.newInputStream(tokenFile)) {
                 text = new String(in.readNBytes(MAX_TOKEN_BYTES), StandardCharsets.UTF_8);
             } catch (IOException e) {
                 // The message omits the file name, in case the user passed the token itself by mistake.
-                throw new InitRefusedException(InitRefusal.WRONG_TOKEN, "the file of --token-file can't be read");
+                throw new InitRefusedException(InitRefusal.WRONG_TOKEN, "cannot read the file given with --token-file");
             }
         }
         try {
             return ClusterSecret.parse(text.strip());
         } catch (IllegalArgumentException e) {
             throw new InitRefusedException(
-                    InitRefusal.WRONG_TOKEN, "that is not a token; print it on the other host: sudo holdfast token");
+                    InitRefusal.WRONG_TOKEN, "invalid cluster token; to print the token, run 'sudo holdfast token' on a member");
         }
     }
 }

@@ -10,7 +10,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Implements {@code holdfast maintenance on} and {@code off}. A host in maintenance holds no virtual address and
+ * Implements {@code holdfast maintenance on} and {@code off}. A host in maintenance owns no VIP and
  * raises no alerts.
  *
  * @param on true for the command that starts maintenance, false for the one that ends it
@@ -45,18 +45,20 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
         if (!response.saved()) {
             output.err()
                     .println(
-                            "warning: this lasts only until Holdfast restarts, because its state directory can't be written");
+                            "warning: the state directory is not writable, so"
+                                    + " this change will be lost when Holdfast restarts");
         }
         String message = on
-                ? "This host is in maintenance and holds no address. To end that: sudo holdfast maintenance off"
-                : "This host is back in service.";
+                ? "This host is in maintenance mode and owns no VIP. When"
+                        + " you are done, run: sudo holdfast maintenance off"
+                : "This host is no longer in maintenance mode.";
         output.out().println(message);
         if (on) {
             try {
                 output.printText(describeConsequences(agent.send("status-all", ClusterReport.class)));
             } catch (ControlException e) {
                 output.err()
-                        .println("warning: holdfast status shows which services will wait; just now " + e.getMessage());
+                        .println("warning: could not list the affected services (" + e.getMessage() + "); to see them, run: holdfast status");
             }
         }
         return ExitCode.DONE;

@@ -29,11 +29,11 @@ record PinCommand(Output output) implements Subcommand {
     /** Each of the agent's requests to Docker can take 20 seconds during an election. */
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private static final String PRICE = """
-            A pin keeps a service on the host with its data, and restarts nothing that runs. The price:
-            - While that host is away, the service waits for it.
-            - The next docker service rollback only removes the pin.
-            - A job that waits for its next run may run at once.
+    private static final String SIDE_EFFECTS = """
+            A pin keeps a service on the host that has its data. It does not restart running tasks, but has these side effects:
+            - The service is down whenever its host is down.
+            - The next 'docker service rollback' removes the pin instead of reverting your last update.
+            - A job that is waiting for its next run may run immediately.
             """;
 
     @Override
@@ -69,7 +69,7 @@ record PinCommand(Output output) implements Subcommand {
         List<String> names = parsed.matchedPositionalValue(0, List.of());
         boolean all = parsed.hasMatchedOption("--all");
         if (all && !names.isEmpty()) {
-            throw new ParameterException(parsed.commandSpec().commandLine(), "give either names or --all, not both");
+            throw new ParameterException(parsed.commandSpec().commandLine(), "specify either service names or --all, not both");
         }
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT);
         List<PinCandidate> services =
@@ -79,16 +79,16 @@ record PinCommand(Output output) implements Subcommand {
                 new ArrayList<>(filter(services, service -> service.status() == Status.NOT_IN_STACK_FILE));
         ExitCode result = ExitCode.DONE;
         if (!selected.isEmpty()) {
-            printPrice(selected);
+            printSideEffects(selected);
             if (!all && names.isEmpty()) {
-                output.out().println("To pin " + names(selected) + ": sudo holdfast pin --all");
+                output.out().println("To pin " + names(selected) + ", run: sudo holdfast pin --all");
             } else if (parsed.hasMatchedOption("--yes")
                     || output.terminal().confirm("Pin " + names(selected) + "?", /* defaultAnswer= */ false)) {
                 List<PinCandidate> pinned = pin(selected, agent);
                 unsaved.addAll(pinned);
                 result = pinned.equals(selected) ? ExitCode.DONE : ExitCode.FAILED;
             } else {
-                return output.reportFailure("nothing was changed: answer yes at a terminal, or use --yes");
+                return output.reportFailure("nothing was pinned; answer yes at the prompt, or use --yes");
             }
         }
         printStackFileLines(unsaved);
@@ -107,7 +107,7 @@ record PinCommand(Output output) implements Subcommand {
         for (PinCandidate service : atRisk) {
             objection(service)
                     .ifPresent(text -> output.out()
-                            .println("--all leaves out " + service.name() + ": " + text + "\n    " + advice(service)));
+                            .println("--all skips " + service.name() + ": " + text + "\n    " + advice(service)));
         }
         return filter(atRisk, service -> service.status() == Status.AT_RISK);
     }
@@ -117,16 +117,17 @@ record PinCommand(Output output) implements Subcommand {
         List<String> known = services.stream().map(PinCandidate::name).toList();
         for (String name : names) {
             if (!known.contains(name)) {
-                throw new ControlException("nothing was changed: docker service ls has no service " + name
+                throw new ControlException("nothing was pinned, because there is no service named " + name
                         + Suggestions.didYouMean(name, known));
             }
         }
         List<PinCandidate> named = filter(services, service -> names.contains(service.name()));
         for (PinCandidate service : named) {
             if (!service.status().needsPin()) {
-                output.out().println(service.name() + " needs no pin: it can't move, or has no data on a local disk.");
+                output.out().println(service.name() + " does not need a pin, because it cannot move to"
+                        + " another host or has no data on a local disk.");
             } else if (service.pin().isEmpty()) {
-                throw new ControlException("nothing was changed. " + service.name() + " can't be pinned: "
+                throw new ControlException("nothing was changed, because " + service.name() + " cannot be pinned: "
                         + objection(service).orElseThrow() + " " + advice(service));
             }
         }
@@ -134,7 +135,7 @@ record PinCommand(Output output) implements Subcommand {
         printTable(atRisk);
         for (PinCandidate service : atRisk) {
             objection(service)
-                    .ifPresent(text -> output.out().println("Think twice about " + service.name() + ": " + text));
+                    .ifPresent(text -> output.out().println("Pinning " + service.name() + " is not recommended: " + text));
         }
         return atRisk;
     }
@@ -148,9 +149,11 @@ record PinCommand(Output output) implements Subcommand {
                         service.name(),
                         String.join(", ", service.hosts()),
                         Excerpt.join(", ", service.details().data())));
-        output.out().println("Any reboot, crash or update can start these without their data:\n");
+        output.out().println("After a reboot, crash or update, Swarm could start these"
+                + " services on another host, without their data:\n");
         output.out().println(TextFormat.table(List.of("SERVICE", "HOST", "DATA"), rows));
-        output.out().println("If a service may start empty, give it the label holdfast.data=movable instead of a pin.");
+        output.out().println("If a service can safely start without its data, label"
+                + " it holdfast.data=movable instead of pinning it.");
     }
 
     private static Optional<String> objection(PinCandidate service) {
@@ -158,41 +161,45 @@ record PinCommand(Output output) implements Subcommand {
             case SAFE, NOT_IN_STACK_FILE, AT_RISK -> Optional.empty();
             case ENTRY_POINT ->
                 Optional.of(
-                        "it has port 53, 80 or 443 or an address of its own, so all its clients would wait for one host.");
+                        "it publishes port 53, 80 or 443 or has its own VIP, so"
+                                + " all its clients would depend on a single host.");
             case UPDATING ->
                 Optional.of(
-                        "its update has not finished. A pin resumes a paused update, and you can't roll that back.");
-            case SEVERAL_HOSTS -> Optional.of("its replicas have their own data on several hosts.");
-            case MOVED -> Optional.of("Swarm has moved it already, so it has data on several hosts.");
-            case NOT_STARTED -> Optional.of("it does not run, so the host with its data is not known.");
+                        "its update has not finished. Pinning resumes a paused"
+                                + " update, which you could then no longer roll back.");
+            case SEVERAL_HOSTS -> Optional.of("its replicas each have their own data, on different hosts.");
+            case MOVED -> Optional.of("Swarm has already moved it, so it has data on several hosts.");
+            case NOT_STARTED -> Optional.of("it is not running, so Holdfast cannot tell which host has its data.");
         };
     }
 
     private static String advice(PinCandidate service) {
         return switch (service.status()) {
             case SEVERAL_HOSTS ->
-                "Make it global, or one service for each host; or add :ro to folders that it only reads.";
-            case MOVED -> "To choose which data it keeps, see: holdfast status";
-            case NOT_STARTED -> "Add the constraint yourself before you start it.";
-            default -> "To pin it anyway: sudo holdfast pin " + service.name();
+                "Make it a global service, split it into one service per"
+                        + " host, or add :ro to the mounts that it only reads.";
+            case MOVED -> "Run 'holdfast status' to see how to choose which copy of the data to keep.";
+            case NOT_STARTED -> "Add a placement constraint manually before you start it.";
+            default -> "To pin it anyway, run: sudo holdfast pin " + service.name();
         };
     }
 
-    private void printPrice(List<PinCandidate> selected) {
-        output.out().print("\n" + PRICE);
+    private void printSideEffects(List<PinCandidate> selected) {
+        output.out().print("\n" + SIDE_EFFECTS);
         List<PinCandidate> startFirst =
                 filter(selected, service -> service.details().startFirst());
         if (!startFirst.isEmpty()) {
             output.out()
                     .println(
                             "- An update of " + names(startFirst)
-                                    + " runs the old and the new container on the same data. For a database, change order: start-first to stop-first.");
+                                    + " runs the old and the new container on the same data at the same time. For"
+                                    + " a database, change the update order from start-first to stop-first.");
         }
         output.out().println();
         output.out().flush();
     }
 
-    /** Returns the services that were pinned. It goes on after a failure. */
+    /** Returns the services that were pinned. A failure does not stop the remaining pins. */
     private List<PinCandidate> pin(List<PinCandidate> services, ControlClient agent) {
         List<PinCandidate> pinned = new ArrayList<>();
         for (PinCandidate service : services) {
@@ -219,10 +226,11 @@ record PinCommand(Output output) implements Subcommand {
         if (!byStack.isEmpty()) {
             output.out()
                     .println(
-                            "\nThe next docker stack deploy removes a pin that is not in the stack file. These lines finish the job:");
+                            "\nThe next 'docker stack deploy' removes any pin that is not"
+                                    + " in the stack file. To keep the pins, add these lines:");
         }
         byStack.forEach((stack, members) -> {
-            output.out().print("\n# in the file of the stack " + stack + "\nservices:\n");
+            output.out().print("\n# In the stack file of " + stack + "\nservices:\n");
             for (PinCandidate service : members) {
                 String key = service.name().replaceFirst("^" + Pattern.quote(stack + "_"), "");
                 output.out().print("  " + key + ":\n    deploy:\n      placement:\n        constraints:\n");

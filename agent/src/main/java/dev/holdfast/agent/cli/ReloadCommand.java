@@ -35,10 +35,11 @@ record ReloadCommand(Output output) implements Subcommand {
         result.warnings().forEach(warning -> output.err().println("warning: " + warning));
         result.faults().forEach(fault -> output.err().println("error: " + fault));
         if (!result.faults().isEmpty()) {
-            output.err().println("Not reloaded: the agent keeps its old configuration. Fix this before it restarts.");
+            output.err().println("The reload failed, so the agent keeps its previous"
+                    + " configuration. Fix the errors before the agent restarts.");
             return ExitCode.CONFIGURATION;
         }
-        output.out().println("Reloaded.");
+        output.out().println("Configuration reloaded.");
         return ExitCode.DONE;
     }
 

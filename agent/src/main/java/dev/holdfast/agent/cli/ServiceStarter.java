@@ -25,10 +25,10 @@ record ServiceStarter(Output output, KeepalivedSwitch.Systemctl systemctl) {
                 && file.equals(DefaultPaths.CONFIG_FILE)
                 && isServiceInstalled();
         boolean accepted = canOffer
-                && output.terminal().confirm("Start Holdfast now, and at each boot?", /* defaultAnswer= */ true);
+                && output.terminal().confirm("Start Holdfast now and enable it at boot?", /* defaultAnswer= */ true);
         if (!accepted) {
             output.out()
-                    .println("To start Holdfast: "
+                    .println("To start Holdfast, run: "
                             + (HostCommands.isStartedByHand()
                                     ? HostCommands.dockerRun(/* hasFile= */ true)
                                     : ControlClient.START_COMMAND));
@@ -36,9 +36,9 @@ record ServiceStarter(Output output, KeepalivedSwitch.Systemctl systemctl) {
         }
         boolean started = systemctl.succeeds("enable holdfast") && systemctl.succeeds("restart holdfast");
         if (!started) {
-            return output.reportFailure("Holdfast did not start; see: systemctl status holdfast");
+            return output.reportFailure("Holdfast failed to start. For details, run: systemctl status holdfast");
         }
-        output.out().println("Holdfast runs. To see the cluster: holdfast status");
+        output.out().println("Holdfast is running. To check the cluster, run: holdfast status");
         return ExitCode.DONE;
     }
 

@@ -55,16 +55,16 @@ record SetCommand(Output output) implements Subcommand {
         SettingKey key = parseKey(parsed);
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed));
         agent.send("set", new ClusterSettings.Request(key, readValue(parsed)), ControlServer.Empty.class);
-        output.out().println("Set " + key.label() + " for all hosts.");
+        output.out().println("Updated the " + key.label() + " setting for the cluster.");
         for (ClusterReport.Agent host :
                 agent.send("status-all", ClusterReport.class).agents()) {
             Optional<HostReport> status = host.status();
             if (status.isEmpty()) {
-                output.out().println(host.name() + " does not answer. It catches up when it is back.");
+                output.out().println(host.name() + " is unreachable, and will receive the setting when it returns.");
             } else if (status.get().settings().stream().anyMatch(setting -> setting.key() == key && setting.inFile())) {
                 output.err()
-                        .println("warning: the file on " + host.name() + " wins there. Remove " + key.path()
-                                + " from it, and reload");
+                        .println("warning: the configuration file on " + host.name() + " overrides this setting. Remove "
+                                + key.path() + " from that file, then run 'sudo holdfast reload' there");
             }
         }
         return ExitCode.DONE;
@@ -78,7 +78,8 @@ record SetCommand(Output output) implements Subcommand {
                 .findFirst()
                 .orElseThrow(() -> new ParameterException(
                         parsed.commandSpec().commandLine(),
-                        "the key must be policy, witnesses or alerts; all else is set in each host's file"));
+                        "KEY must be 'policy', 'witnesses' or 'alerts'; all other"
+                                + " settings belong in each host's configuration file"));
     }
 
     /** Returns the second argument, or the content of standard input if that argument is {@code -}. */
@@ -92,7 +93,7 @@ record SetCommand(Output output) implements Subcommand {
             byte[] input = System.in.readNBytes(2 * EffectiveSettings.MAX_LENGTH);
             return new String(input, StandardCharsets.UTF_8).strip();
         } catch (IOException e) {
-            throw new ControlException("standard input can't be read: " + e.getMessage());
+            throw new ControlException("cannot read from stdin: " + e.getMessage());
         }
     }
 }

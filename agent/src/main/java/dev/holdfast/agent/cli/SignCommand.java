@@ -10,10 +10,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Implements {@code holdfast sign}, which makes all hosts sign their VRRP adverts and reject unsigned ones. This
+ * Implements {@code holdfast sign}, which makes all hosts sign their VRRP advertisements and reject unsigned ones. This
  * is the last step of a migration from keepalived.
  *
- * <p>The step cannot be automatic: a BACKUP router sends no adverts, so only the operator knows whether a
+ * <p>The step cannot be automatic: a BACKUP router sends no advertisements, so only the operator knows whether a
  * keepalived is still running somewhere.
  */
 record SignCommand(Output output) implements Subcommand {
@@ -38,15 +38,15 @@ record SignCommand(Output output) implements Subcommand {
                             status.peers().agents().stream().flatMap(peer -> peer.name().stream()))
                     .collect(Collectors.joining(", "));
             output.out()
-                    .println("Joined: " + members
-                            + ". Any other host would no longer hear them, and take the address too.");
+                    .println("These hosts have joined the cluster: " + members
+                            + ". Any other host would stop accepting their advertisements, and claim the VIP too.");
             output.out().flush();
-            if (!output.terminal().confirm("Are these all hosts?", false)) {
-                return output.reportFailure("nothing was changed; if these are all hosts: sudo holdfast sign --yes");
+            if (!output.terminal().confirm("Have all hosts joined?", false)) {
+                return output.reportFailure("nothing was changed. If all hosts have joined, run: sudo holdfast sign --yes");
             }
         }
         agent.send("sign", ControlServer.Empty.class);
-        output.out().println("In a few seconds all hosts sign their adverts, and refuse all others.");
+        output.out().println("Within a few seconds, all hosts will sign their advertisements and reject unsigned ones.");
         return ExitCode.DONE;
     }
 }

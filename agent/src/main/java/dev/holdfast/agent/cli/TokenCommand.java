@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.api.control.RunDir;
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.DefaultPaths;
@@ -37,7 +38,7 @@ record TokenCommand(Output output) implements Subcommand {
                 : ReloadCommand.findRunningConfigFile(parsed).orElse(DefaultPaths.CONFIG_FILE);
         try {
             if (!ConfigDraft.hasSettings(file) || ConfigLoader.isKeepalived(file)) {
-                return output.reportFailure(file + " is not a configuration of Holdfast; run holdfast init first");
+                return output.reportFailure(file + " is not a Holdfast configuration. To create one, run: sudo holdfast init");
             }
             List<ClusterSecret> secrets =
                     ConfigLoader.load(file).config().peers().secrets();
@@ -49,7 +50,8 @@ record TokenCommand(Output output) implements Subcommand {
             saveSecret(file, secret);
             output.err()
                     .println(
-                            "This host had no token, so it has a new one. On each other host: sudo holdfast join THIS_HOST");
+                            "Generated a new cluster token. On each of the"
+                                    + " other hosts, run: sudo holdfast join THIS_HOST");
             output.out().println(secret.token());
             if (!ReloadCommand.isAgentRunningWith(parsed, file)) {
                 return ExitCode.DONE;
@@ -58,7 +60,7 @@ record TokenCommand(Output output) implements Subcommand {
             Output stderrOnly = new Output(output.err(), output.err(), output.terminal());
             return new ReloadCommand(stderrOnly).run(parsed);
         } catch (IOException e) {
-            return output.reportFailure(file + " can't be read or changed; use sudo: " + e);
+            return output.reportFailure("cannot read or update " + file + " (" + RunDir.describeError(e) + "); try again with sudo");
         }
     }
 

@@ -54,7 +54,7 @@ class CliTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-                    frobnicate                      | there is no command frobnicate
+                    frobnicate                      | unknown command 'frobnicate'
                     staus                           | did you mean status?
                     help staus                      | did you mean status?
                     alerts tests                    | did you mean test?
@@ -66,7 +66,7 @@ class CliTest {
                     run -c                          | -c
                     check -c a --keepalived-conf b  | mutually exclusive
                     check -c a -c b                 | expected only one match
-                    check -c a b                    | one file at a time
+                    check -c a b                    | specify the file either as an argument or with an option, not both
                     check -c a --config-id b        | only works with --keepalived-conf
                     status --yaml                   | --yaml
                     import                          | FILE
@@ -74,7 +74,7 @@ class CliTest {
                     heal force                      | force
                     status --watch --json           | --watch does not work with --json
                     completion                      | a command is missing
-                    init                            | --vip ADDRESS[/PREFIX] is missing
+                    init                            | --vip ADDRESS[/PREFIX] is required
                     init --vip 10.0.0               | is not an IPv4 or IPv6 address
                     version --json                  | --json
                     """)
@@ -114,7 +114,7 @@ class CliTest {
     void checkAcceptsValidFile() throws IOException {
         Path file = write("holdfast.conf", VALID_CONFIG);
         assertThat(run("check", "-c", file.toString())).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).startsWith(file + ": good, 1 instance, ");
+        assertThat(out.toString()).startsWith(file + ": valid, 1 instance, ");
     }
 
     @ParameterizedTest
@@ -135,7 +135,7 @@ class CliTest {
         for (Path file : List.of(write("holdfast.conf", VALID_CONFIG), write("keepalived.conf", KEEPALIVED_CONFIG))) {
             out.getBuffer().setLength(0);
             assertThat(run("check", file.toString())).isEqualTo(ExitCode.DONE);
-            assertThat(out.toString()).startsWith(file + ": good, 1 instance, ");
+            assertThat(out.toString()).startsWith(file + ": valid, 1 instance, ");
         }
     }
 
@@ -280,7 +280,7 @@ class CliTest {
         words.addAll(List.of("--run-dir", folder.toString()));
         assertThat(run(words.toArray(String[]::new))).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString())
-                .isEqualTo("holdfast: no agent runs with --run-dir " + folder + System.lineSeparator());
+                .isEqualTo("holdfast: no agent is running with --run-dir " + folder + System.lineSeparator());
     }
 
     private ExitCode run(String... args) {

@@ -97,7 +97,7 @@ class InitCommandTest {
                 .offerToStart(defaultFile ? DefaultPaths.CONFIG_FILE : folder, promptAllowed);
 
         assertThat(calls.contains("restart holdfast")).isEqualTo(expectStart);
-        assertThat(out.toString()).contains(expectStart ? "Holdfast runs" : "To start Holdfast");
+        assertThat(out.toString()).contains(expectStart ? "Holdfast is running" : "To start Holdfast");
     }
 
     @Test
@@ -167,7 +167,7 @@ class InitCommandTest {
         assertThat(init(acceptingImport(), keepalived, folder.resolve("holdfast.conf")))
                 .isEqualTo(ExitCode.DONE);
 
-        assertThat(out.toString()).contains("keepalived also balances load");
+        assertThat(out.toString()).contains("keepalived also provides load balancing");
     }
 
     @Test
@@ -233,7 +233,7 @@ class InitCommandTest {
                 .hasMessageContaining("nothing was written");
 
         assertThat(terminal.questions()).hasSize(5);
-        assertThat(terminal.questions().subList(0, 3)).allMatch(question -> question.startsWith("The virtual address"));
+        assertThat(terminal.questions().subList(0, 3)).allMatch(question -> question.startsWith("Virtual IP"));
         assertThat(terminal.questions().subList(3, 5))
                 .allMatch(question -> question.startsWith("The network interface"));
         assertThat(err.toString())

@@ -80,7 +80,7 @@ class PinCommandTest {
 
     private ControlServer.Empty pin(PinHandler.Request request) throws ControlException {
         if (request.status() == Status.UPDATING) {
-            throw new ControlException("it has changed meanwhile. Run this command again");
+            throw new ControlException("the service has changed in the meantime; run the command again");
         }
         pinned.add(request.serviceId() + " " + request.constraint());
         return new ControlServer.Empty();

@@ -72,7 +72,7 @@ class PipeTest {
         logs.environment().put("HOLDFAST_CONTAINER", "1");
 
         assertThat(runPipeline(/* expectedExitCode= */ 2, logs)).isEqualTo("""
-                holdfast: the service manager does that: sudo docker logs holdfast
+                holdfast: there is no logs command; instead, run: sudo docker logs holdfast
                 Try 'sudo docker exec -it holdfast holdfast --help'.
                 """);
     }

@@ -194,22 +194,22 @@ class StatusAndHealCommandsTest {
         assertThat(run(answering("y"), "heal", "now")).isEqualTo(ExitCode.FAILED);
         assertThat(run(withoutInput(/* refreshes= */ 1), "heal", "now")).isEqualTo(ExitCode.FAILED);
         assertThat(receivedCommands).containsOnly("heal-preview");
-        assertThat(err.toString()).contains("nothing was done");
+        assertThat(err.toString()).contains("the recovery was not confirmed");
         assertThat(out.toString())
-                .contains("10.0.0.1", "b (10.0.0.2:2377): does not answer", "[hold]", "heal now overrides it");
+                .contains("10.0.0.1", "b (10.0.0.2:2377): unreachable", "[hold]", "Overridden safety check");
 
         assertThat(run(answering("yes"), "heal", "now")).isEqualTo(ExitCode.DONE);
         assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now", "--yes")).isEqualTo(ExitCode.DONE);
         assertThat(receivedCommands).filteredOn("heal-now"::equals).hasSize(2);
-        assertThat(out.toString()).contains("healed, this host leads the Swarm", "The services restart now");
+        assertThat(out.toString()).contains("The Swarm has recovered", "The services are restarting");
     }
 
     @Test
     void healNowFailsIfOverlayNetworkStaysDown() {
         outcome = "{\"result\": \"success\", \"networkWorks\": false, \"detail\": \"200\"}";
         assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).contains("stops the service containers here", "restarts Docker");
-        assertThat(err.toString()).contains("its overlay network is dead").doesNotContain("nothing was forced");
+        assertThat(out.toString()).contains("stops the service containers on this host", "restarts Docker");
+        assertThat(err.toString()).contains("its overlay networks did not come up").doesNotContain("canceled");
     }
 
     @Test
@@ -217,14 +217,14 @@ class StatusAndHealCommandsTest {
         preview = PREVIEW_REFUSED;
         assertThat(run(answering("yes"), "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
         assertThat(receivedCommands).containsExactly("heal-preview");
-        assertThat(out.toString()).contains("This command can't heal here [has-leader]");
+        assertThat(out.toString()).contains("This host cannot force a new cluster: ", "[has-leader]");
     }
 
     @Test
     void healNowFailsIfForceFails() {
         outcome = OUTCOME_FAILED;
         assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
-        assertThat(err.toString()).contains("did not help", "500");
+        assertThat(err.toString()).contains("the forced recovery failed", "500");
     }
 
     @Test

@@ -129,7 +129,7 @@ public final class ControlCommands {
         }));
         commands.put("sign", _ -> {
             if (config.get().peers().signAdverts() == HoldfastConfig.SignAdverts.NEVER) {
-                throw new ControlException("the configuration says peers.sign-adverts = never");
+                throw new ControlException("signing is disabled, because this host's configuration sets peers.sign-adverts = never");
             }
             peers.membership().startSigning();
             return new ControlServer.Empty();
@@ -150,7 +150,7 @@ public final class ControlCommands {
     }
 
     private static <T> T requireStatus(Optional<T> status) throws ControlException {
-        return status.orElseThrow(() -> new ControlException("the agent's event loop does not answer"));
+        return status.orElseThrow(() -> new ControlException("the agent's event loop is not responding"));
     }
 
     /**
@@ -162,7 +162,8 @@ public final class ControlCommands {
             throws ControlException, InterruptedException {
         if (!config.peers().isEnabled()) {
             throw new ControlException(
-                    "a forecast needs the other agents, and this one has no token; see: holdfast status");
+                    "a prediction requires the other agents, but this host has"
+                            + " no cluster token. For details, run: holdfast status");
         }
         Optional<Placements> placements = swarm.healer().flatMap(ControlCommands::fetchPlacements);
         ClusterReport cluster = requireStatus(monitor.refresh());

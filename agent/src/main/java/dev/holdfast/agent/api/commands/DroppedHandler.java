@@ -43,7 +43,7 @@ public record DroppedHandler(SwarmSupervisor swarm) {
         if (reply instanceof ApiReply.Ok<List<DroppedChange>>(List<DroppedChange> changes)) {
             return new ListResponse(changes);
         }
-        throw new ControlException("the Swarm's specs can't be read: " + reply.describe());
+        throw new ControlException("cannot read the Swarm's current specs: " + reply.describe());
     }
 
     private DroppedChanges requireDroppedChanges() throws ControlException {

@@ -33,7 +33,7 @@ public final class HandoverHandler {
      * Creates the handler.
      *
      * @param engine hands over the named instance, or all MASTER instances if there is no name
-     * @param onHandedOver called when an address has gone to another host
+     * @param onHandedOver called when another host has taken over a VIP
      */
     public HandoverHandler(
             Function<Optional<String>, CompletableFuture<List<HandOverResult>>> engine, Runnable onHandedOver) {
@@ -42,14 +42,14 @@ public final class HandoverHandler {
     }
 
     /**
-     * Performs the hand-over and returns one outcome per instance. Blocks until all have finished.
+     * Performs the handover and returns one outcome per instance. Blocks until all have finished.
      *
      * @throws ControlException if there is nothing to hand over
      */
     public List<Outcome> handle(Request request) throws ControlException, InterruptedException {
         Optional<String> instance = request.instance();
         LOG.info(
-                "{}Handing over, as asked on the control socket",
+                "{}Starting a handover at the operator's request",
                 instance.map(name -> "(" + name + ") ").orElse(""));
         List<Outcome> outcomes = new ArrayList<>();
         for (HandOverResult result : handOverAndWait(instance)) {
@@ -65,7 +65,7 @@ public final class HandoverHandler {
             onHandedOver.run();
         }
         if (outcomes.isEmpty()) {
-            throw new ControlException("no instance is MASTER on this host: there is nothing to hand over");
+            throw new ControlException("this host is not the MASTER of any instance, so there is nothing to hand over");
         }
         return outcomes;
     }
@@ -78,7 +78,7 @@ public final class HandoverHandler {
             if (e.getCause() instanceof IllegalArgumentException || e.getCause() instanceof EngineException) {
                 throw new ControlException(String.valueOf(e.getCause().getMessage()));
             }
-            throw new IllegalStateException("a hand-over failed", e);
+            throw new IllegalStateException("the handover failed", e);
         }
     }
 
@@ -87,10 +87,10 @@ public final class HandoverHandler {
         return switch (result.outcome()) {
             case HANDED_OVER ->
                 result.successor().map(Object::toString).orElse("another host") + " took over after " + seconds;
-            case NOBODY_FOLLOWED -> "nobody took over within " + seconds + "; this host is MASTER as before";
-            case NOT_MASTER -> "is " + result.state() + " on this host, not MASTER: there is nothing to hand over";
-            case OWN_ADDRESSES -> "priority 255 and an address that is this host's own: no other host can take it over";
-            case INTERRUPTED -> "the hand-over was interrupted after " + seconds + "; it is " + result.state() + " now";
+            case NOBODY_FOLLOWED -> "no other host took over within " + seconds + ", so this host remains MASTER";
+            case NOT_MASTER -> "this host is in state " + result.state() + ", not MASTER, so there is nothing to hand over";
+            case OWN_ADDRESSES -> "no other host can take over, because the VIP is this host's own IP address (priority 255)";
+            case INTERRUPTED -> "the handover was interrupted after " + seconds + ", and this host is now in state " + result.state();
         };
     }
 }

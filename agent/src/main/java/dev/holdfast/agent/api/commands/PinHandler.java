@@ -61,20 +61,20 @@ public record PinHandler(SwarmSupervisor swarm) {
                 .toList();
     }
 
-    /** Looks again first, because the service may have moved while the user was reading the question. */
+    /** Lists the services again first, because the service may have moved while the user was reading the question. */
     private ControlServer.Empty pin(Request request) throws ControlException {
         Reconciler reconciler = swarm.requireHealer();
         PinCandidate service = list(reconciler).stream()
                 .filter(candidate ->
                         candidate.pin().isPresent() && Request.of(candidate).equals(request))
                 .findFirst()
-                .orElseThrow(() -> new ControlException("it has changed meanwhile. Run this command again"));
+                .orElseThrow(() -> new ControlException("the service has changed in the meantime; run the command again"));
         require(docker(reconciler)
                 .addConstraint(
                         service.id(),
                         request.constraint(),
                         reconciler.world().nodeId().orElseThrow()));
-        LOG.info("Swarm: an operator has pinned service {} with {}", service.name(), request.constraint());
+        LOG.info("Swarm: pinned service {} with the constraint {} at the operator's request", service.name(), request.constraint());
         // A status right after this command must not repeat the warning.
         reconciler.query(new Query.ListServices());
         return new ControlServer.Empty();
@@ -84,10 +84,11 @@ public record PinHandler(SwarmSupervisor swarm) {
         if (state != SwarmState.HAS_LEADER) {
             throw new ControlException(
                     switch (state) {
-                        case WORKER -> "this host is a worker. Run this command on a manager";
-                        case INACTIVE -> "this host is in no Swarm, so it has no services to pin";
-                        case DOCKER_DOWN -> "Docker does not answer on this host";
-                        default -> "this host sees no Swarm leader, so it can't change a service. See: holdfast status";
+                        case WORKER -> "this host is a Swarm worker; run this command on a manager";
+                        case INACTIVE -> "this host is not part of a Swarm, so it has no services to pin";
+                        case DOCKER_DOWN -> "Docker is not responding on this host";
+                        default -> "services cannot be changed, because this host sees no"
+                                + " Swarm leader. For details, run: holdfast status";
                     });
         }
     }
@@ -96,7 +97,7 @@ public record PinHandler(SwarmSupervisor swarm) {
         if (reply instanceof ApiReply.Ok<T>(T value)) {
             return value;
         }
-        throw new ControlException("a request to Docker has failed: " + reply.describe());
+        throw new ControlException("a Docker API request failed: " + reply.describe());
     }
 
     private static DockerUserPins docker(Reconciler reconciler) {

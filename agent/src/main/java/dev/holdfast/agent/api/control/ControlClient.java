@@ -26,7 +26,7 @@ public final class ControlClient {
     public static final String START_COMMAND = "sudo systemctl start holdfast";
 
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
-    private static final String START_HINT = "Start it: " + START_COMMAND;
+    private static final String START_HINT = "To start it, run: " + START_COMMAND;
 
     private final Path runDir;
     private final Duration timeout;
@@ -58,7 +58,7 @@ public final class ControlClient {
             return ControlCodec.decodeResult(
                     exchange(socket, ControlCodec.encodeRequest(command, arguments)), resultType);
         } catch (IOException e) {
-            throw new ControlException("the program at " + socket + " is not a Holdfast agent of this version");
+            throw new ControlException("the process listening on " + socket + " is not a Holdfast agent of this version");
         }
     }
 
@@ -109,20 +109,20 @@ public final class ControlClient {
     private static String readAll(SocketChannel channel) throws IOException {
         byte[] response = Channels.newInputStream(channel).readNBytes(MAX_RESPONSE_BYTES + 1);
         if (response.length > MAX_RESPONSE_BYTES) {
-            throw new IOException("the answer is too long");
+            throw new IOException("the response is too large");
         }
         return new String(response, StandardCharsets.UTF_8);
     }
 
     private String describeFailure(Path socket, IOException e, boolean timedOut) {
         if (timedOut) {
-            return "the agent at " + socket + " did not answer within " + timeout.toSeconds() + " s";
+            return "the agent at " + socket + " did not respond within " + timeout.toSeconds() + " s";
         }
         if (Files.notExists(socket)) {
             return notRunningMessage(runDir, DefaultPaths.CONFIG_FILE);
         }
         if (e instanceof AccessDeniedException || !Files.isWritable(socket)) {
-            return "only the agent's user may do this. Try it with sudo";
+            return "permission denied; run this command with sudo";
         }
         // An agent removes its sockets when it stops, so a socket that fails was probably left by a crash.
         return "the agent has stopped unexpectedly (" + socket + ": " + e.getMessage() + "). " + START_HINT;
@@ -131,10 +131,11 @@ public final class ControlClient {
     /** Returns the message, including the next step, for a command that finds no running agent. */
     static String notRunningMessage(Path runDir, Path configuration) {
         if (!runDir.equals(RunDir.DEFAULT)) {
-            return "no agent runs with --run-dir " + runDir;
+            return "no agent is running with --run-dir " + runDir;
         }
         return isUnconfigured(configuration)
-                ? "Holdfast is not running on this host, and has no configuration yet. Write one: sudo holdfast init"
+                ? "Holdfast is not running on this host, and has no"
+                        + " configuration yet. To create one, run: sudo holdfast init"
                 : "Holdfast is not running on this host. " + START_HINT;
     }
 

@@ -28,7 +28,7 @@ final class ControlCodec {
         try {
             return JsonCodec.parse(request).path("command").asText();
         } catch (IOException e) {
-            throw new ControlException("the request is not JSON");
+            throw new ControlException("the request is not valid JSON");
         }
     }
 
@@ -36,7 +36,7 @@ final class ControlCodec {
         try {
             return JsonCodec.read(request, type);
         } catch (IOException e) {
-            throw new ControlException("the request's arguments do not fit its command");
+            throw new ControlException("the request has invalid arguments for its command");
         }
     }
 
@@ -61,7 +61,7 @@ final class ControlCodec {
     static <R> R decodeResult(String line, Class<R> type) throws IOException, ControlException {
         JsonNode response = JsonCodec.parse(line);
         if (!response.path("ok").asBoolean()) {
-            throw new ControlException(response.path("error").asText("the agent gave no answer"));
+            throw new ControlException(response.path("error").asText("the agent closed the connection without a response"));
         }
         return JsonCodec.read(response.path("result"), type);
     }

@@ -111,7 +111,7 @@ public final class ControlServer implements AutoCloseable {
         } catch (IOException | IllegalArgumentException e) {
             server.close();
             String reason = e instanceof IOException io ? RunDir.describeError(io) : String.valueOf(e.getMessage());
-            throw new IOException("the control socket " + controlSocket + " can't be opened: " + reason, e);
+            throw new IOException("cannot open the control socket " + controlSocket + ": " + reason, e);
         }
         return server;
     }
@@ -151,7 +151,7 @@ public final class ControlServer implements AutoCloseable {
             try {
                 Files.deleteIfExists(socket);
             } catch (IOException e) {
-                LOG.warn("{} can't be removed: {}", socket, RunDir.describeError(e));
+                LOG.warn("Cannot remove {}: {}", socket, RunDir.describeError(e));
             }
         });
     }
@@ -190,7 +190,7 @@ public final class ControlServer implements AutoCloseable {
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
             replyOnce(
-                    () -> ControlCodec.encodeError("a request is one line of at most " + MAX_REQUEST_BYTES + " bytes"));
+                    () -> ControlCodec.encodeError("a request must be a single line of at most " + MAX_REQUEST_BYTES + " bytes"));
         }
 
         private void replyOnce(Supplier<byte[]> reply) {
@@ -225,8 +225,8 @@ public final class ControlServer implements AutoCloseable {
         } catch (ControlException e) {
             return ControlCodec.encodeError(String.valueOf(e.getMessage()));
         } catch (RuntimeException | InterruptedException e) {
-            LOG.error("a control command failed", e);
-            return ControlCodec.encodeError("the agent failed to answer; its log says why");
+            LOG.error("A control command failed", e);
+            return ControlCodec.encodeError("internal error in the agent. For details, run: sudo journalctl -u holdfast");
         }
     }
 }

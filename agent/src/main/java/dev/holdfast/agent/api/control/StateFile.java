@@ -112,13 +112,13 @@ public final class StateFile implements AutoCloseable {
         try {
             AtomicFile.write(file, content.get().getBytes(StandardCharsets.UTF_8), AtomicFile.Mode.PUBLIC_VOLATILE);
             if (lastWriteFailed) {
-                LOG.info("{} can be written again", file);
+                LOG.info("{} is writable again", file);
             }
             lastWriteFailed = false;
         } catch (IOException e) {
             // Warn once, not on every retry.
             if (!lastWriteFailed) {
-                LOG.warn("{} can't be written and is out of date: {}", file, RunDir.describeError(e));
+                LOG.warn("Cannot write {}, so it is out of date: {}", file, RunDir.describeError(e));
             }
             lastWriteFailed = true;
         }

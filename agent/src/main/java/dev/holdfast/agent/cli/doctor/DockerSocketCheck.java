@@ -53,27 +53,28 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
             return;
         }
         if (!Files.exists(socket) && !expectsDocker()) {
-            results.skip("Docker: it is not installed; it will be watched when it comes");
+            results.skip("Docker (not installed; Holdfast will monitor it once it is)");
         } else if (!Files.exists(socket)) {
             results.addCheck(List.of(new Finding(
                     FindingCode.DOCKER_SOCKET_MISSING,
                     socket.toString(),
-                    socket + " is not there",
-                    "Holdfast needs it to watch the Swarm.",
+                    "Docker's socket " + socket + " does not exist",
+                    "Holdfast cannot monitor or recover the Swarm without it.",
                     "systemctl start docker")));
         } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
             results.addCheck(List.of(new Finding(
                     FindingCode.DOCKER_SOCKET_INACCESSIBLE,
                     socket.toString(),
-                    "This user may not use " + socket,
-                    "sudo holdfast doctor   # or: usermod -aG docker USER, which gives that user root access")));
+                    "The current user does not have permission to use " + socket,
+                    "sudo holdfast doctor   # or run usermod -aG docker"
+                            + " USER, which is equivalent to granting root access")));
         } else if (!acceptsConnections(socket)) {
             results.addCheck(List.of(new Finding(
                     FindingCode.DOCKER_SOCKET_INACCESSIBLE,
                     socket.toString(),
-                    "Docker does not run",
-                    "Nobody listens at " + socket + ".",
-                    "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast status")));
+                    "Docker is not running",
+                    "No process is listening on " + socket + ".",
+                    "systemctl start docker   # if it stops again, check journalctl -u docker and holdfast status")));
         } else {
             results.addCheck(checkWrites(socket, policy));
         }
@@ -102,7 +103,7 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
         return List.of(policy.repairsAutomatically() ? finding : finding.asNote());
     }
 
-    /** Says what the encrypted overlay networks need, if there are any. No test packet can stand in for theirs. */
+    /** Describes the traffic of encrypted overlay networks, if there are any. The firewall test cannot imitate it. */
     Optional<String> describeEncryptedNetworks() {
         if (!config.swarm().enabled()
                 || !acceptsConnections(Path.of(config.swarm().dockerHost().getPath()))) {
@@ -117,8 +118,8 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
                 : List.of();
         return names.isEmpty()
                 ? Optional.empty()
-                : Optional.of("IP protocol 50 (ESP), which your encrypted networks need between the hosts: "
-                        + Excerpt.join(", ", names) + ". With ufw: sudo ufw allow proto esp from NETWORK");
+                : Optional.of("IP protocol 50 (ESP), which encrypted overlay networks need between the hosts ("
+                        + Excerpt.join(", ", names) + "). To allow it in ufw, run: sudo ufw allow proto esp from NETWORK");
     }
 
     /** Returns whether a missing socket is a problem: Docker is installed, or an instance requires a Swarm. */

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 /**
  * Runs the checks of {@code holdfast doctor}: the configuration file, scripts, capabilities, Docker's socket,
  * network interfaces, other VRRP routers and firewalls. Each problem becomes a {@link Finding} with a command
- * that fixes it. The checks change nothing, but block for a few seconds while they listen for VRRP adverts.
+ * that fixes it. The checks change nothing, but block for a few seconds while they listen for VRRP advertisements.
  *
  * <p>{@link #examine} creates one instance per run, whose checks all write to the same {@link CheckResults}.
  */
@@ -82,13 +82,13 @@ public final class Doctor {
     public static Result missingConfigResult(Path file) {
         Path keepalived = DefaultPaths.KEEPALIVED_CONF;
         String remedy = Files.exists(keepalived)
-                ? "holdfast init   # takes over " + keepalived
-                : "holdfast init   # asks, and writes it";
+                ? "holdfast init   # imports " + keepalived
+                : "holdfast init   # creates the file interactively";
         Finding missing = new Finding(
                 FindingCode.CONFIGURATION_MISSING,
                 file.toString(),
-                "There is no " + file,
-                "No other file was given with -c.",
+                "The configuration file " + file + " does not exist",
+                "If you keep it somewhere else, pass its path with -c.",
                 remedy);
         return new Result(/* checks= */ 1, List.of(missing), List.of(), List.of(), List.of());
     }
@@ -98,8 +98,8 @@ public final class Doctor {
         return new Result(
                 /* checks= */ 1,
                 cluster.problems(),
-                List.of("everything else: this user may not read the configuration"),
-                List.of("packets between the hosts: that needs sudo"),
+                List.of("this host's setup (the current user cannot read the configuration; use sudo)"),
+                List.of("traffic between the hosts (requires sudo)"),
                 List.of());
     }
 
@@ -146,8 +146,8 @@ public final class Doctor {
             untestedTraffic = checkFirewalls(agent);
             addClusterFindings(cluster.get());
         } else {
-            untestedTraffic = List.of("packets between the hosts: no agent runs here");
-            results.skip("the other agents: no agent runs here that could ask them");
+            untestedTraffic = List.of("traffic between the hosts (the agent is not running)");
+            results.skip("the other hosts (the agent on this host is not running)");
         }
         return new Result(
                 results.checkCount(),
@@ -184,7 +184,7 @@ public final class Doctor {
 
     /** Has the agent exchange test packets with the other hosts, and returns the traffic that it could not test. */
     private List<String> checkFirewalls(ControlClient agent) {
-        progress.accept("packets to and from the other hosts");
+        progress.accept("traffic to and from the other hosts");
         try {
             FirewallProbes.Report report = agent.send("probe", FirewallProbes.Report.class);
             // Each firewall tool runs once, however many packets were lost.
@@ -194,7 +194,7 @@ public final class Doctor {
             results.addCheck(report.lost().stream().map(advice::toFinding).toList());
             return report.unmeasured();
         } catch (ControlException e) {
-            return List.of("packets between the hosts: " + e.getMessage());
+            return List.of("traffic between the hosts (" + e.getMessage() + ")");
         }
     }
 
@@ -216,10 +216,9 @@ public final class Doctor {
         List<Finding> problems =
                 HostFindings.ofWarnings(warnings, fix.file().toString(), config.node(), ConfigWarning::message);
         results.addCheck(problems);
-        // The remaining warnings are too minor to be findings, so they are only counted.
+        // The remaining warnings are too minor to be findings, so they are only mentioned.
         if (warnings.size() > problems.size()) {
-            results.skip(
-                    (warnings.size() - problems.size()) + " notes on the configuration: holdfast check " + fix.file());
+            results.skip("minor configuration warnings (to list them, run: holdfast check " + fix.file() + ")");
         }
     }
 
@@ -230,7 +229,7 @@ public final class Doctor {
             results.addCheck(List.of(new Finding(
                     FindingCode.PASSWORD_READABLE,
                     file.toString(),
-                    "Everybody may read " + file + ", which holds a password",
+                    file + " contains a password, but is readable by all users",
                     "chmod o= " + file)));
         } else {
             results.addCheck(List.of());

@@ -46,21 +46,22 @@ final class FirewallAdvice {
                     FindingCode.LARGE_PACKETS_LOST,
                     lost.address(),
                     packets + " do not reach " + lost.to() + ", but small ones do",
-                    "ip link show   # on both: the MTU must be the same, and the network between them must carry it");
+                    "ip link show   # both hosts must have the same MTU, and the network between them must support it");
         }
         // Unless the sender's own firewall rejected the packet, the receiver's firewall is the suspect.
         String host = lost.droppedBySender() ? lost.from() : lost.to();
         boolean otherHostIsSender = lost.inbound();
         boolean droppedByOtherHost = lost.droppedBySender() ? otherHostIsSender : !otherHostIsSender;
         String remedy = droppedByOtherHost
-                ? "sudo holdfast doctor   # on " + host + ": it prints the command for that firewall"
+                ? "sudo holdfast doctor   # run this on " + host + " to get the command for its firewall"
                 : commandsToAllow(lost.traffic(), lost.address(), lost.inbound());
         return new Finding(
                 FindingCode.FIREWALL_DROPS,
                 lost.address(),
                 packets + " do not reach " + lost.to(),
-                "The firewall of " + host
-                        + (lost.droppedBySender() ? " drops them on the way out." : " or the network drops them."),
+                lost.droppedBySender()
+                        ? "An outbound firewall rule on " + host + " drops them."
+                        : "They are dropped by the firewall on " + host + " or by the network.",
                 remedy);
     }
 
@@ -82,10 +83,10 @@ final class FirewallAdvice {
         }
         if (commands.isEmpty()) {
             return "nft list ruleset; " + iptables
-                    + "-save   # if no rule drops them, check the switch or the cloud's firewall";
+                    + "-save   # if no rule drops them, check the switch or your cloud provider's firewall";
         }
         String note = inbound && needsSourceFilter(traffic)
-                ? "   # and for every other node, also those without an agent"
+                ? "   # repeat for every other Swarm node, including those without Holdfast"
                 : "";
         return String.join("\n", commands) + note;
     }
@@ -136,7 +137,7 @@ final class FirewallAdvice {
                                 required,
                                 traffic -> "iptables -I INPUT " + iptablesRule(traffic, subnet, /* inbound= */ true),
                                 " && ")
-                        + (ipv6 ? "   # and with ip6tables" : ""));
+                        + (ipv6 ? "   # repeat with ip6tables" : ""));
     }
 
     /** Swarm's UDP ports are opened only to known hosts, because overlay (VXLAN) packets are not authenticated. */

@@ -74,12 +74,12 @@ final class HostInspector {
                     return Optional.of(Files.readString(out));
                 }
                 process.destroyForcibly();
-                onSkipped.accept(String.join(" ", command) + ": fails");
+                onSkipped.accept(String.join(" ", command) + " (the command failed or timed out)");
             } finally {
                 Files.delete(out);
             }
         } catch (IOException e) {
-            onSkipped.accept(String.join(" ", command) + ": can't be run here");
+            onSkipped.accept(String.join(" ", command) + " (the command is not available)");
         }
         return Optional.empty();
     }
@@ -121,7 +121,7 @@ final class HostInspector {
                         readFile(process.resolve("cmdline")).orElse("")));
             }
         } catch (IOException e) {
-            onSkipped.accept("processes: " + e.getMessage());
+            onSkipped.accept("running processes (" + e.getMessage() + ")");
         }
         return loadKeepalivedInstances(files);
     }
@@ -159,7 +159,7 @@ final class HostInspector {
                         .vrrp()
                         .specs());
             } catch (ConfigException e) {
-                onSkipped.accept("the keepalived of this host: its configuration " + file + " can't be read");
+                onSkipped.accept("conflicts with keepalived (cannot load " + file + ")");
             }
         }
         return specs;

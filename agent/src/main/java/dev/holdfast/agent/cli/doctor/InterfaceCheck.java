@@ -19,15 +19,15 @@ import java.util.stream.Collectors;
 /** The {@link Doctor}'s checks of a VRRP instance's network interface: link, subnet, bridge or bond, and Wi-Fi. */
 final class InterfaceCheck {
     private static final int IPV6_HOST_PREFIX_LENGTH = 128;
-    /** The suggested number of missed adverts after which a BACKUP on Wi-Fi takes over. */
+    /** The suggested number of missed advertisements after which a BACKUP on Wi-Fi takes over. */
     private static final int WIFI_DOWN_TIMER_ADVERTS = 8;
 
     private InterfaceCheck() {}
 
     /**
-     * Checks that the interface exists, is up, has a link, and is in the subnet of each virtual address.
+     * Checks that the interface exists, is up, has a link, and is in the subnet of each VIP.
      *
-     * @param virtualAddresses the virtual addresses of all instances; they do not count as the host's own
+     * @param virtualAddresses the VIPs of all instances; they do not count as the host's own
      */
     static List<Finding> checkLinkAndPrefix(
             InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses, ConfigFix fix) {
@@ -39,24 +39,24 @@ final class InterfaceCheck {
             return List.of(new Finding(
                     FindingCode.INTERFACE_MISSING,
                     name,
-                    "This host has no interface " + name,
-                    "It has " + available + ".",
-                    "ip link show   # then set the key interface of " + spec.name()));
+                    "Interface " + name + " does not exist on this host",
+                    "The available interfaces are " + available + ".",
+                    "ip link show   # then correct the interface setting of " + spec.name()));
         }
         InterfaceInfo nic = found.get();
         if (!nic.up()) {
             return List.of(new Finding(
                     FindingCode.INTERFACE_DOWN,
                     name,
-                    "The interface " + name + " is down",
+                    "Interface " + name + " is down",
                     "ip link set " + name + " up"));
         }
         if (!nic.carrier()) {
             return List.of(new Finding(
                     FindingCode.NO_CARRIER,
                     name,
-                    "The interface " + name + " has no link",
-                    "Check the cable and the switch.",
+                    "Interface " + name + " has no carrier",
+                    "Check the cable and the switch port.",
                     "ip link show " + name));
         }
         List<Finding> findings = new ArrayList<>();
@@ -87,7 +87,7 @@ final class InterfaceCheck {
             return Optional.of(new Finding(
                     FindingCode.NO_ADDRESS_IN_PREFIX,
                     spec.name(),
-                    nic.name() + " has no address of its own in the network of " + vip,
+                    nic.name() + " has no IP address of its own in the subnet of the VIP " + vip,
                     "ip address add ADDRESS/" + vip.prefixLength() + " dev " + nic.name()));
         }
         if (sameSubnet.stream().anyMatch(address -> address.prefixLength() == vip.prefixLength())) {
@@ -97,13 +97,13 @@ final class InterfaceCheck {
         return Optional.of(new Finding(
                 FindingCode.PREFIX_MISMATCH,
                 spec.name(),
-                "The prefix lengths on " + nic.name() + " differ",
-                "The virtual address is " + vip + ", and " + nic.name() + " has " + ownAddress + ".",
-                fix.editCommand("write " + vip.address() + "/" + ownAddress.prefixLength())));
+                "The VIP's prefix length does not match the subnet of " + nic.name(),
+                "The VIP is " + vip + ", but " + nic.name() + " has " + ownAddress + ".",
+                fix.editCommand("change the VIP to " + vip.address() + "/" + ownAddress.prefixLength())));
     }
 
     /**
-     * Checks whether a virtual address disturbs other programs:
+     * Checks whether a VIP interferes with other programs:
      * <ul>
      * <li>If an IPv4 VIP was added before the host's own address, the kernel uses it as the source of outgoing
      * connections, which then break when the VIP moves.
@@ -114,7 +114,7 @@ final class InterfaceCheck {
     static List<Finding> checkSideEffects(
             InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses, ConfigFix fix) {
         if (spec.priority() == RouterSettings.OWNER_PRIORITY) {
-            // At priority 255, the virtual addresses are the host's permanent ones.
+            // At priority 255, the VIPs are the host's permanent ones.
             return List.of();
         }
         List<Finding> findings = new ArrayList<>();
@@ -157,24 +157,25 @@ final class InterfaceCheck {
         return new Finding(
                 FindingCode.VIP_IS_SOURCE,
                 vip.address().toString(),
-                "This host's own connections start from the virtual address " + vip.address(),
-                "They break when it moves. " + ownAddress + " was added to " + device + " after it.",
+                "Outgoing connections from this host use the VIP " + vip.address() + " as their source address",
+                "They will break at the next failover. The kernel prefers the VIP because it was added to " + device + " before " + ownAddress + ".",
                 "sysctl -w net/ipv4/conf/" + device + "/promote_secondaries=1 && ip address del " + vip.address() + "/"
                         + vip.prefixLength() + " dev " + device
-                        + "   # the agent puts it back at once. As a /32 it is never the source");
+                        + "   # the agent adds the VIP again immediately; configure it as a /32 to prevent this");
     }
 
     private static Finding lifetimeAdvertisedFinding(InstanceSpec spec, VipAddress vip, ConfigFix fix) {
         String remedy = fix.hocon()
-                ? fix.editCommand("write vip-lifetime = off in " + spec.name())
-                : "holdfast import " + fix.file() + "   # use the result, with vip-lifetime = off in " + spec.name();
+                ? fix.editCommand("set vip-lifetime = off in " + spec.name())
+                : "holdfast import " + fix.file() + "   # switch to the converted file, and set vip-lifetime = off in " + spec.name();
         return new Finding(
                 FindingCode.VIP_LIFETIME_ADVERTISED,
                 vip.address().toString(),
                 "Clients may inherit the short lifetime of " + vip,
-                "It is the only address of its prefix here, and has a lifetime of "
+                "The VIP is this host's only address in its prefix, and has a lifetime of "
                         + spec.vipLifetime().toSeconds()
-                        + " s. If dnsmasq sends router advertisements for it, clients get that lifetime and keep losing their addresses.",
+                        + " s. If dnsmasq sends router advertisements for the prefix,"
+                        + " clients inherit that lifetime and keep losing their addresses.",
                 remedy);
     }
 
@@ -191,7 +192,7 @@ final class InterfaceCheck {
                         FindingCode.INTERFACE_IS_PORT,
                         name,
                         name + " is a port of " + master + ", which receives all its packets",
-                        fix.editCommand("write " + master + " as interface of " + spec.name())))
+                        fix.editCommand("change the interface of " + spec.name() + " to " + master)))
                 .toList();
     }
 
@@ -205,16 +206,17 @@ final class InterfaceCheck {
             return List.of(new Finding(
                     FindingCode.WIFI_SETTINGS,
                     spec.interfaceName(),
-                    spec.interfaceName() + " is Wi-Fi, where a virtual MAC does not work",
-                    fix.editCommand("remove the virtual MAC of " + spec.name())));
+                    spec.interfaceName() + " is a Wi-Fi interface, which does not support a virtual MAC address",
+                    fix.editCommand("remove the virtual MAC address from " + spec.name())));
         }
         if (spec.transport() instanceof Transport.Multicast
                 && spec.downTimerAdverts() <= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS) {
             return List.of(new Finding(
                     FindingCode.WIFI_SETTINGS,
                     spec.interfaceName(),
-                    spec.interfaceName() + " is Wi-Fi, which often loses multicast",
-                    "This host may take over without need. Use unicast, or wait for more adverts.",
+                    spec.interfaceName() + " is a Wi-Fi interface, where multicast packets are often lost",
+                    "Lost advertisements can cause unnecessary failovers. Use"
+                            + " unicast, or tolerate more missed advertisements.",
                     fix.setKeyCommand(spec.name(), "down-timer-adverts", WIFI_DOWN_TIMER_ADVERTS)));
         }
         return List.of();

@@ -25,13 +25,13 @@ import java.util.stream.Collectors;
 
 /**
  * Runs the {@link Doctor}'s network checks for all VRRP instances. It gathers the interfaces, keepalived's instances
- * and the adverts on the network, and passes them to the individual checks.
+ * and the advertisements on the network, and passes them to the individual checks.
  *
  * @param progress receives the name of each check as it starts
  */
 record NetworkChecks(
         HoldfastConfig config, ConfigFix fix, HostInspector host, CheckResults results, Consumer<String> progress) {
-    /** The number of advert intervals for which to listen for other routers. */
+    /** The number of advertisement intervals for which to listen for other routers. */
     private static final int LISTEN_INTERVALS = 3;
 
     private static final Duration MAX_LISTEN_TIME = Duration.ofSeconds(10);
@@ -42,11 +42,11 @@ record NetworkChecks(
         try {
             interfaces = NetworkScan.networkCards();
         } catch (EngineException e) {
-            results.skip("interfaces: " + e.getMessage());
+            results.skip("network interfaces (" + e.getMessage() + ")");
             return;
         }
         List<InstanceSpec> specs = config.vrrp().specs();
-        progress.accept("interfaces");
+        progress.accept("the network interfaces");
         Set<IpAddress> virtualAddresses = specs.stream()
                 .flatMap(InstanceSpec::allAddresses)
                 .map(VipAddress::address)
@@ -75,7 +75,7 @@ record NetworkChecks(
                 .toList();
     }
 
-    /** Groups the multicast instances whose interface is up. Other routers' adverts can be observed only there. */
+    /** Groups the multicast instances whose interface is up. Other routers' advertisements can be observed only there. */
     private static Map<Segment, List<InstanceSpec>> groupMulticastInstances(
             List<InstanceSpec> specs, List<InterfaceInfo> interfaces) {
         Map<Segment, List<InstanceSpec>> segments = new LinkedHashMap<>();
@@ -115,7 +115,7 @@ record NetworkChecks(
     /** An interface and IP family. One scan covers all instances on it. */
     private record Segment(int ifindex, IpFamily family) {}
 
-    /** Listens for the adverts on a segment, long enough for its slowest instance, and reports conflicts. */
+    /** Listens for the advertisements on a segment, long enough for its slowest instance, and reports conflicts. */
     private void checkAdverts(Segment segment, List<InstanceSpec> specs) throws InterruptedException {
         Set<IpAddress> groups = new HashSet<>();
 
@@ -125,13 +125,13 @@ record NetworkChecks(
             }
         }
         Duration listenTime = listenTimeFor(specs);
-        progress.accept("adverts on " + specs.getFirst().interfaceName() + ", for "
+        progress.accept("VRRP advertisements on " + specs.getFirst().interfaceName() + " for "
                 + Math.max(1, listenTime.toSeconds()) + " s");
         try {
             Set<ObservedAdvert> adverts = NetworkScan.overhear(segment.ifindex(), segment.family(), groups, listenTime);
             specs.forEach(spec -> results.addCheck(OtherRoutersCheck.checkAdverts(spec, adverts, fix)));
         } catch (EngineException e) {
-            results.skip("adverts on " + specs.getFirst().interfaceName() + ": " + e.getMessage());
+            results.skip("VRRP advertisements on " + specs.getFirst().interfaceName() + " (" + e.getMessage() + ")");
         }
     }
 

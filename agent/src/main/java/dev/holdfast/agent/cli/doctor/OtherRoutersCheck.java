@@ -52,18 +52,19 @@ final class OtherRoutersCheck {
                     new Finding(
                             FindingCode.VRID_IN_USE,
                             spec.name(),
-                            "Another router has the id of " + spec.name(),
-                            joined(foreignRouters) + " uses the virtual router id " + id + " on " + spec.interfaceName()
+                            "Another router uses the same virtual router ID as " + spec.name(),
+                            joined(foreignRouters) + " advertises ID " + id + " on " + spec.interfaceName()
                                     + " for " + joined(foreignAddresses) + ".",
                             fix.setKeyCommand(spec.name(), "virtual-router-id", nextFreeId(adverts, id))
-                                    + "   # on all hosts; stop the BACKUPs first and start them last, or two hosts hold the address"));
+                                    + "   # on all hosts; stop the BACKUPs first and start"
+                                    + " them last, so that only one host owns the VIP"));
         }
         if (masters.size() > 1) {
             findings.add(new Finding(
                     FindingCode.TWO_MASTERS,
                     spec.name(),
-                    joined(masters) + " both advertise virtual router id " + id + " on " + spec.interfaceName(),
-                    "They don't hear each other.",
+                    joined(masters) + " each act as MASTER for virtual router ID " + id + " on " + spec.interfaceName(),
+                    "They are not receiving or accepting each other's advertisements.",
                     Advice.remedy(FindingCode.TWO_MASTERS)));
         }
         return findings;
@@ -91,7 +92,7 @@ final class OtherRoutersCheck {
                         FindingCode.KEEPALIVED_CONFLICT,
                         spec.name(),
                         "keepalived is still enabled",
-                        "After the next boot its instance " + other.name() + " fights for the address of " + spec.name()
+                        "After the next boot, its instance " + other.name() + " will compete for the VIP of " + spec.name()
                                 + ".",
                         "systemctl disable --now keepalived"))
                 .toList();
@@ -111,9 +112,9 @@ final class OtherRoutersCheck {
                         other -> new Finding(
                                 FindingCode.KEEPALIVED_CONFLICT,
                                 spec.name(),
-                                "A keepalived on this host competes with " + spec.name(),
-                                "It runs the virtual router id " + spec.virtualRouterId() + " on "
-                                        + spec.interfaceName() + " too, as " + other.name() + ".",
+                                "keepalived is running on this host, and conflicts with " + spec.name(),
+                                "Its instance " + other.name() + " also uses virtual router ID " + spec.virtualRouterId()
+                                        + " on " + spec.interfaceName() + ".",
                                 "systemctl disable --now keepalived && systemctl enable --now holdfast   # this also stops everything else that keepalived does on this host"))
                 .toList();
     }

@@ -34,22 +34,25 @@ final class SystemSettingsCheck {
                     FindingCode.CAPABILITY_MISSING,
                     "CAP_" + missing,
                     "This process lacks CAP_" + missing,
-                    "The agent can't run without it.",
-                    "sudo holdfast doctor   # in a container: --cap-add " + missing));
+                    "The agent cannot run without this capability.",
+                    "sudo holdfast doctor   # or, for a container, recreate it with --cap-add " + missing));
         }
-        if (realTime && !Capability.SYS_NICE.isIn(effective)) {
+        // Without the required capabilities, this is probably a run without sudo, which says nothing about the
+        // scheduling that the agent will get.
+        if (realTime && findings.isEmpty() && !Capability.SYS_NICE.isIn(effective)) {
             findings.add(new Finding(
                     FindingCode.REAL_TIME_DENIED,
                     "CAP_SYS_NICE",
                     "This process lacks CAP_SYS_NICE",
-                    "Without it the agent gets no real-time scheduling, and may be late on a busy host.",
-                    "sudo holdfast doctor   # in a container: --cap-add SYS_NICE"));
+                    "Without it, the agent cannot use real-time scheduling, so heavy"
+                            + " CPU load may delay its advertisements and cause a failover.",
+                    "Grant CAP_SYS_NICE to the agent. For a container, recreate it with --cap-add SYS_NICE."));
         }
         return findings;
     }
 
     /**
-     * Reports kernel settings that keep a virtual address from working.
+     * Reports kernel settings that keep a VIP from working.
      *
      * @param sysctl looks up a setting such as {@code net.ipv4.conf.all.arp_ignore}
      */
@@ -63,8 +66,8 @@ final class SystemSettingsCheck {
                     .map(_ -> new Finding(
                             FindingCode.KERNEL_SETTING,
                             name,
-                            "IPv6 is turned off on " + name,
-                            spec.name() + " needs it.",
+                            "IPv6 is disabled on " + name,
+                            spec.name() + " is an IPv6 instance, so it cannot run.",
                             "sysctl -w " + key + "=0"))
                     .toList();
         }
@@ -76,8 +79,8 @@ final class SystemSettingsCheck {
                 findings.add(new Finding(
                         FindingCode.KERNEL_SETTING,
                         name,
-                        "This host answers no ARP request for the addresses of " + spec.name(),
-                        key + " is 8.",
+                        "This host does not answer ARP requests for the VIPs of " + spec.name(),
+                        key + " is set to 8, so clients cannot reach a VIP while this host owns it.",
                         "sysctl -w " + key + "=0"));
             }
         }
@@ -85,7 +88,7 @@ final class SystemSettingsCheck {
     }
 
     /**
-     * Reports an interface from which systemd-networkd would remove the virtual address when it restarts.
+     * Reports an interface from which systemd-networkd would remove the VIP when it restarts.
      *
      * @param link the interface's state file, {@code KEY=value} lines
      * @param network the interface's .network file, with drop-ins
@@ -102,8 +105,8 @@ final class SystemSettingsCheck {
         return List.of(new Finding(
                 FindingCode.NETWORKD_REMOVES_VIP,
                 interfaceName,
-                "systemd-networkd removes the virtual address whenever it restarts",
-                "It manages " + interfaceName + " by " + file.get() + ".",
+                "systemd-networkd removes the VIP whenever it restarts",
+                "It manages " + interfaceName + " through " + file.get() + ", and deletes addresses that it did not configure.",
                 "mkdir -p " + dropInDirectory + " && printf '[Network]\\nKeepConfiguration=static\\n' > "
                         + dropInDirectory + "/holdfast.conf && networkctl reload"));
     }

@@ -18,13 +18,13 @@ import java.util.stream.Collectors;
 /**
  * Renders the commented HOCON file that {@code holdfast init} writes, with a single VRRP instance.
  *
- * @param addresses the requested virtual address, followed by any others of the same virtual router
+ * @param addresses the requested VIP, followed by any others of the same virtual router
  * @param wireless whether the interface is a Wi-Fi adapter
  * @param virtualRouterId the VRRP router id, 1..255
  * @param settings the VRRP settings that must match on all hosts
  * @param priorities the VRRP priorities by host name, in output order; a single entry is this host's priority
  * @param peers the known addresses of all hosts
- * @param unicast whether adverts are sent to the peers; if false, the peers appear only in a comment
+ * @param unicast whether advertisements are sent to the peers; if false, the peers appear only in a comment
  * @param gateway the default gateway, which healing probes to verify that this host is not isolated
  */
 public record InitConfigFile(
@@ -37,7 +37,7 @@ public record InitConfigFile(
         List<IpAddress> peers,
         boolean unicast,
         Optional<InetAddress> gateway) {
-    /** The hop limit that VRRP prescribes. Adverts with a lower one are dropped unless {@code min-ttl} allows them. */
+    /** The hop limit that VRRP prescribes. Advertisements with a lower one are dropped unless {@code min-ttl} allows them. */
     private static final int VRRP_HOP_LIMIT = 255;
 
     public InitConfigFile {
@@ -50,25 +50,25 @@ public record InitConfigFile(
         String instanceOptions =
                 renderSharedSettings() + renderUnicastPeers() + renderWifiSettings() + renderSwarmTracking();
         return """
-                # Holdfast: one virtual address. %s
-                # After a change: sudo holdfast reload
+                # Holdfast configuration with one virtual IP (VIP). %s
+                # After editing it, run: sudo holdfast reload
 
                 holdfast {
                   vrrp.instances.VI_1 {
-                    # The network interface.
+                    # The network interface for the VIP.
                     interface = "%s"
 
-                    # 1..255, the same on all nodes, and not used by another virtual router on this network.
+                    # A number from 1 to 255. It must be the same on all hosts, and unused by other virtual routers on this network.
                     virtual-router-id = %d
 
-                    # The address that is always on one healthy node.
+                    # The VIP, which Holdfast keeps on one healthy host.
                     addresses = [%s]
                 %s
                 %s  }
 
                 %s}
                 """.formatted(
-                        isForAllNodes() ? "This file is the same on all nodes." : "This file is for this node.",
+                        isForAllNodes() ? "This file is the same on all hosts." : "This file is specific to this host.",
                         interfaceName,
                         virtualRouterId,
                         addresses.stream()
@@ -88,13 +88,13 @@ public record InitConfigFile(
         if (!isForAllNodes()) {
             return """
 
-                        # A different number on each node. When the address must move, the highest one gets it.
+                        # Use a different priority on each host. In a failover, the host with the highest priority takes over.
                         priority = %s\
                     """.formatted(priorities.values().iterator().next());
         }
         return """
 
-                    # By host name. When the address must move, the highest one gets it.
+                    # The priorities by host name. In a failover, the host with the highest priority takes over.
                     priorities {
                 %s
                     }\
@@ -118,11 +118,11 @@ public record InitConfigFile(
         if (lines.isEmpty()) {
             return "";
         }
-        return "\n    # These settings must be the same on all nodes.\n"
+        return "\n    # These settings must be the same on all hosts.\n"
                 + lines.stream().map(line -> "    " + line + "\n").collect(Collectors.joining());
     }
 
-    /** Returns the VRRPv2 password, without the NUL bytes that pad it in an advert. */
+    /** Returns the VRRPv2 password, without the NUL bytes that pad it in an advertisement. */
     private Optional<String> password() {
         return settings.authentication()
                 .filter(Authentication.Pass.class::isInstance)
@@ -141,13 +141,13 @@ public record InitConfigFile(
         if (unicast) {
             return """
 
-                    # The addresses of all nodes: adverts go to each of them, not to a multicast group.
+                    # The IP addresses of all hosts. Advertisements are sent to each of them instead of to a multicast group.
                     unicast.peers = [%s]
                 """.formatted(peerList);
         }
         return """
 
-                    # If the network has no multicast, list the addresses of all nodes. Adverts then go to each of them.
+                    # If your network blocks multicast, uncomment this list of all hosts to send advertisements by unicast.
                     #unicast.peers = [%s]
                 """.formatted(peerList);
     }
@@ -158,7 +158,7 @@ public record InitConfigFile(
         }
         return """
 
-                    # Wi-Fi loses packets, so a BACKUP waits for 8 missed adverts instead of 3. Unicast helps too: holdfast init --peers.
+                    # Wi-Fi loses packets, so a BACKUP waits for 8 missed advertisements instead of 3. Using unicast.peers also helps.
                     down-timer-adverts = 8
                 """;
     }
@@ -166,12 +166,12 @@ public record InitConfigFile(
     private static String renderSwarmTracking() {
         return """
 
-                    # Once this node is in a Swarm, the address leaves it when Docker is down, or the node is drained or not ready,
-                    # or when a published port answers only on other nodes.
+                    # Once this host is in a Swarm, it gives up the VIP if Docker is down, if its node is drained or not ready,
+                    # or if a published port responds only on other hosts.
                     track.swarm = auto
 
-                    # A node that comes back leaves the address where it is, because each move breaks open connections.
-                    # Write true if it should return to the highest priority, or if your checks have weights.
+                    # The VIP does not fail back when a host returns, because every move breaks open connections.
+                    # Set this to true if the VIP should return to the host with the highest priority, or if your trackers have weights.
                     preempt = false
                 """;
     }
@@ -180,13 +180,13 @@ public record InitConfigFile(
         if (gateway.isPresent()) {
             return """
                   # Under the default policy, guarded, the host that owns the VIP recovers a lost Swarm quorum if it reaches the witness:
-                  # the default gateway, here %s. To change the policy on all hosts: sudo holdfast set policy guarded|manual|observe
+                  # the default gateway, here %s. To change the policy on all hosts, run: sudo holdfast set policy guarded|manual|observe
                 """.formatted(gateway.get().getHostAddress());
         }
         return """
                   # Under the default policy, guarded, the host that owns the VIP recovers a lost Swarm quorum if it reaches the witness.
-                  # There is no default gateway here, so automatic recovery needs another address that every node reaches.
-                  # For all hosts: sudo holdfast set witnesses ADDRESS
+                  # This host has no default gateway, so automatic recovery needs another witness that every host can reach.
+                  # To set one for all hosts, run: sudo holdfast set witnesses ADDRESS
                 """;
     }
 }

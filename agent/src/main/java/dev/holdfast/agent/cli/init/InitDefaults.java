@@ -65,12 +65,12 @@ public final class InitDefaults {
      */
     public static VipAddress parseVip(String text, HostSurvey host) {
         if (text.isEmpty()) {
-            throw new IllegalArgumentException("--vip ADDRESS[/PREFIX] is missing");
+            throw new IllegalArgumentException("--vip ADDRESS[/PREFIX] is required");
         }
         VipAddress parsed = VipAddress.parse(text);
         IpAddress address = parsed.address();
         if (address.isMulticast()) {
-            throw new IllegalArgumentException(address + " is a multicast address");
+            throw new IllegalArgumentException(address + " is a multicast address, which cannot be used as a VIP");
         }
         if (text.indexOf('/') >= 0) {
             return parsed;
@@ -117,14 +117,14 @@ public final class InitDefaults {
         return Math.max(1, master.priority() - PRIORITY_STEP - lastDigit);
     }
 
-    /** Returns an id on which hosts agree without meeting: the last byte of the virtual address. */
+    /** Returns an ID that all hosts derive independently: the last byte of the VIP. */
     public static int routerIdOf(IpAddress vip) {
         return Math.max(1, (int) (vip.low() & 0xff));
     }
 
     /**
-     * Returns a priority in which hosts differ without meeting. Any 253 consecutive addresses get different ones, and
-     * neighbours a full step apart, so that their timers do not expire together.
+     * Returns a priority that is unique without any coordination. Any 253 consecutive addresses get different ones, and
+     * neighbors are a full step apart, so that their timers do not expire together.
      */
     public static int priorityOf(IpAddress own) {
         return MAX_PRIORITY - Math.floorMod(own.low(), MAX_PRIORITY - 1) * PRIORITY_STEP % (MAX_PRIORITY - 1);
@@ -160,14 +160,15 @@ public final class InitDefaults {
             }
             if (priorities.containsKey(name)) {
                 throw new IllegalArgumentException(
-                        name + " is named twice; each host needs its own name: sudo hostnamectl set-hostname NAME");
+                        name + " is listed twice, but each host needs a unique name. To"
+                                + " rename a host, run: sudo hostnamectl set-hostname NAME");
             }
             if (priority < 1) {
                 throw new IllegalArgumentException(
-                        "no priority is left for " + name + "; give it one of 1..254, as in " + name + "=1");
+                        "no priority is left for " + name + "; assign one from 1 to 254, as in " + name + "=1");
             }
             if (priorities.containsValue(priority)) {
-                throw new IllegalArgumentException("two nodes would have the priority " + priority);
+                throw new IllegalArgumentException("two hosts would have the same priority, " + priority);
             }
             priorities.put(name, priority);
             nextPriority = priority - step;
@@ -179,7 +180,7 @@ public final class InitDefaults {
     public static int parsePriority(String text) {
         int priority = text.matches("\\d{1,3}") ? Integer.parseInt(text) : 0;
         if (priority < 1 || priority > MAX_PRIORITY) {
-            throw new IllegalArgumentException("\"" + text + "\" is not a priority of 1..254");
+            throw new IllegalArgumentException("\"" + text + "\" is not a valid priority; use a number from 1 to 254");
         }
         return priority;
     }

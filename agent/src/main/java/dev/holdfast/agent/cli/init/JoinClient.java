@@ -77,16 +77,17 @@ public final class JoinClient implements AutoCloseable {
             if (refusal.equals(Optional.of(PeerRefusal.WRONG_TOKEN))) {
                 throw new InitRefusedException(
                         InitRefusal.WRONG_TOKEN,
-                        memberHost + " has another token; print it there: sudo holdfast token");
+                        memberHost + " uses a different cluster token; to print it, run 'sudo holdfast token' on that host");
             }
             Duration timeout = refusal.equals(Optional.of(PeerRefusal.UNREACHABLE)) ? UNREACHABLE_TIMEOUT : TIMEOUT;
             if (System.nanoTime() - start > timeout.toNanos()) {
                 throw new InitRefusedException(
                         InitRefusal.UNREACHABLE,
-                        "no agent answers at " + memberHost + ", TCP port " + address.getPort()
+                        "cannot connect to an agent at " + memberHost + ", TCP port " + address.getPort()
                                 + refusal.map(reason -> " (" + reason.text() + ")")
                                         .orElse("")
-                                + ". Holdfast must run there, have a token, and no firewall may close that port");
+                                + ". Check that Holdfast is running there with a"
+                                + " cluster token, and that no firewall blocks the port");
             }
             Thread.sleep(POLL_INTERVAL);
         }

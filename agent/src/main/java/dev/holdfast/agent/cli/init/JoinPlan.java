@@ -49,7 +49,7 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
     public String chooseName(String requestedName, boolean explicit) throws InitRefusedException {
         if (explicit && isTaken(requestedName) && reachableMembers.contains(requestedName)) {
             throw new InitRefusedException(
-                    InitRefusal.NAME_TAKEN, "another host is called " + requestedName + "; choose another --node");
+                    InitRefusal.NAME_TAKEN, "a running member is already named " + requestedName + "; choose a different name with --node");
         }
         String name = requestedName;
         for (int number = 2; !explicit && isTaken(name); number++) {
@@ -150,7 +150,8 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
         if (!sharesRouter && !own.vrrp().instances().isEmpty()) {
             throw new InitRefusedException(
                     InitRefusal.OTHER_CLUSTER,
-                    "this host has a configuration with another address, virtual router id or transport than the cluster; --force replaces it");
+                    "this host's configuration has a different VIP, virtual router ID or"
+                            + " transport (multicast or unicast) than the cluster; use --force to replace it");
         }
     }
 

@@ -73,7 +73,7 @@ final class FirewallMeasurement {
         List<InstanceSpec> specs = plan.config().vrrp().specs();
         if (peers.hosts().channelDisabled()) {
             return new Report(
-                    List.of(), List.of("packets between the hosts: this agent has no token; see: holdfast status"));
+                    List.of(), List.of("traffic between the hosts (this host has no cluster token)"));
         }
         // The status does not show which host has a link-local address, so every agent is tried for each.
         List<InetAddress> linkLocal = specs.stream()
@@ -128,11 +128,11 @@ final class FirewallMeasurement {
             RequiredTraffic adverts = RequiredTraffic.ofAdverts(spec);
             if (!testedKeys.contains(deduplicationKey(adverts, plan.ifindex(spec), spec.family()))) {
                 untestedNotes.add(
-                        adverts.describe() + " on " + spec.interfaceName() + ": no other agent is known there");
+                        adverts.describe() + " on " + spec.interfaceName() + " (no other agent is known on that network)");
             }
         }
         if (!plan.swarmTraffic().stream().allMatch(traffic -> testedKeys.contains(traffic.id()))) {
-            untestedNotes.add("the Swarm's ports: no other agent is known in its network");
+            untestedNotes.add("the Swarm's ports (no other agent is known on the Swarm's network)");
         }
     }
 
@@ -156,7 +156,7 @@ final class FirewallMeasurement {
 
     private void measureHost(String name, List<InetAddress> addresses) {
         if (addresses.isEmpty()) {
-            untestedNotes.add("packets to and from " + name + ": it has no known address in this host's networks");
+            untestedNotes.add("traffic to and from " + name + " (it has no known address in this host's subnets)");
         }
         Set<String> tried = new HashSet<>();
         for (InetAddress remote : addresses) {
@@ -174,9 +174,8 @@ final class FirewallMeasurement {
                     exchange(name, local, remote, packets);
                 }
             } catch (IOException | SystemCallException e) {
-                untestedNotes.add("packets to and from " + name + ": that needs an agent at "
-                        + toIpAddress(remote) + ", port "
-                        + plan.config().peers().listen().getPort() + " (" + e.getMessage() + ")");
+                untestedNotes.add("traffic to and from " + name + " (the test with its agent at " + toIpAddress(remote)
+                        + ", port " + plan.config().peers().listen().getPort() + ", failed: " + e.getMessage() + ")");
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return;
@@ -234,7 +233,7 @@ final class FirewallMeasurement {
             Probed remoteReport) {
         packets.forEach((traffic, packet) -> {
             if (find(remoteReport, traffic.id()).isEmpty()) {
-                untestedNotes.add(traffic.describe() + ": " + remoteName + " does not expect them at " + address);
+                untestedNotes.add(traffic.describe() + ", because " + remoteName + " does not use them at " + address);
                 return;
             }
             testedKeys.add(deduplicationKey(traffic, packet));
@@ -264,7 +263,7 @@ final class FirewallMeasurement {
         if (wasSent || droppedBySender || Errno.ENOBUFS.is(errno)) {
             lost.add(new LostPacket(traffic, sender.name(), receiver.name(), remoteAddress, inbound, droppedBySender));
         } else {
-            untestedNotes.add(traffic.describe() + ": " + sender.name() + " can't send them: " + Errno.describe(errno));
+            untestedNotes.add(traffic.describe() + ", because " + sender.name() + " cannot send them: " + Errno.describe(errno));
         }
     }
 

@@ -38,17 +38,17 @@ public record RequiredTraffic(String purpose, int protocol, int port, Optional<S
         if (!addressFilter.test(listen.getAddress())) {
             return List.of();
         }
-        return List.of(tcp("packets between agents", listen.getPort()));
+        return List.of(tcp("Holdfast agent packets", listen.getPort()));
     }
 
     /** Returns the traffic of Docker Swarm: cluster management, gossip and overlay networks. */
     public static List<RequiredTraffic> ofSwarm(int overlayPort) {
         return List.of(
-                tcp("packets for Swarm managers", MANAGER_PORT),
-                tcp("packets between Swarm nodes", GOSSIP_PORT),
-                udp("packets between Swarm nodes", GOSSIP_PORT),
-                udp("packets of overlay networks", overlayPort),
-                udp("large packets of overlay networks", overlayPort).withLarge(true));
+                tcp("Swarm management packets", MANAGER_PORT),
+                tcp("Swarm gossip packets", GOSSIP_PORT),
+                udp("Swarm gossip packets", GOSSIP_PORT),
+                udp("Overlay network packets", overlayPort),
+                udp("Large overlay network packets", overlayPort).withLarge(true));
     }
 
     static RequiredTraffic tcp(String purpose, int port) {
@@ -77,7 +77,7 @@ public record RequiredTraffic(String purpose, int protocol, int port, Optional<S
         return protocol == Linux.IPPROTO_TCP ? "tcp" : "udp";
     }
 
-    /** Returns a text such as "packets for Swarm managers (2377/tcp)". */
+    /** Returns a text such as "Swarm management packets (2377/tcp)". */
     public String describe() {
         String details = isVrrp() ? "IP protocol 112, " + group.orElse("unicast") : port + "/" + protocolName();
         return purpose + " (" + details + ")";

@@ -88,7 +88,7 @@ class ControlServerTest {
     @Test
     void hidesUnexpectedExceptionFromClient() {
         assertThatThrownBy(() -> new ControlClient(runDir.path()).send("break", JsonNode.class))
-                .hasMessage("the agent failed to answer; its log says why");
+                .hasMessage("internal error in the agent. For details, run: sudo journalctl -u holdfast");
     }
 
     @Test
@@ -160,7 +160,7 @@ class ControlServerTest {
         assertThat(RunDir.controlSocket(runDir.path())).doesNotExist();
         assertThat(RunDir.statusSocket(runDir.path())).doesNotExist();
         assertThatThrownBy(() -> new ControlClient(runDir.path()).send("hello", JsonNode.class))
-                .hasMessage("no agent runs with --run-dir " + runDir.path());
+                .hasMessage("no agent is running with --run-dir " + runDir.path());
     }
 
     @Test
@@ -206,8 +206,8 @@ class ControlServerTest {
 
     @ParameterizedTest
     @CsvSource({
-        "'garbage\n', the request is not JSON",
-        "'{\"command\":3\n', the request is not JSON",
+        "'garbage\n', the request is not valid JSON",
+        "'{\"command\":3\n', the request is not valid JSON",
         "'[]\n', unknown command"
     })
     void rejectsMalformedRequest(String request, String error) throws IOException {
@@ -264,7 +264,7 @@ class ControlServerTest {
     @Test
     void clientTimesOutIfCommandHangs() {
         assertThatThrownBy(() -> new ControlClient(runDir.path(), Duration.ofMillis(200)).send("hang", JsonNode.class))
-                .hasMessageContaining("did not answer within");
+                .hasMessageContaining("did not respond within");
     }
 
     /** Opens a server with stub commands. "status" returns its call count, and "long" overfills a socket's buffer. */

@@ -92,7 +92,7 @@ class DoctorChecksTest {
         List<Finding> findings = InterfaceCheck.checkBridgeOrBondPort(
                 SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), CONFIG_FIX);
         assertThat(labels(findings)).containsExactly("interface-is-port");
-        assertThat(findings.getFirst().remedy().getFirst()).contains("write br0 as interface of VI_1");
+        assertThat(findings.getFirst().remedy().getFirst()).contains("change the interface of VI_1 to br0");
     }
 
     @Test
@@ -139,7 +139,7 @@ class DoctorChecksTest {
             3000,             true,  real-time-denied
             3000,             false, ''
             2000,             false, capability-missing
-            0,                true,  capability-missing capability-missing real-time-denied
+            0,                true,  capability-missing capability-missing
             """)
     void reportsMissingCapabilities(String hexBits, boolean realTime, String expected) {
         long effective = Long.parseUnsignedLong(hexBits, 16);

@@ -43,11 +43,11 @@ class FirewallAdviceTest {
                         "-P INPUT DROP\n-A INPUT -j ufw-before-input",
                         "ufw status",
                         "Status: active")))
-                .startsWith("ufw allow from 10.0.0.61 to any port 4789 proto udp   # and for every other node");
+                .startsWith("ufw allow from 10.0.0.61 to any port 4789 proto udp   # repeat for every other Swarm node");
     }
 
     @Test
     void pointsToNetworkIfHostHasNoFirewall() {
-        assertThat(remedyFor(Map.of())).contains("the switch or the cloud's firewall");
+        assertThat(remedyFor(Map.of())).contains("the switch or your cloud provider's firewall");
     }
 }

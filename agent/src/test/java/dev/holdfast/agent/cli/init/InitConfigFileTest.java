@@ -135,9 +135,9 @@ class InitConfigFileTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             a,a        | hostnamectl
-            a=90,b=90  | two nodes would have the priority 90
-            a=255      | is not a priority
-            a=x        | is not a priority
+            a=90,b=90  | two hosts would have the same priority, 90
+            a=255      | is not a valid priority
+            a=x        | is not a valid priority
             a=5,b      | no priority is left for b
             =5         | is not NAME
             """)
