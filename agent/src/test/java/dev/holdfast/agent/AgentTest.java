@@ -472,7 +472,7 @@ class AgentTest {
     void rejectsSecondAgentWithSameRunDir() {
         assertThatThrownBy(() -> launch(folder.resolve("run")))
                 .isInstanceOf(StartupException.class)
-                .hasMessage("another agent runs with the run-dir " + folder.resolve("run"));
+                .hasMessage("another agent is running with the run-dir " + folder.resolve("run"));
     }
 
     @Test
@@ -507,7 +507,7 @@ class AgentTest {
         Path state = folder.resolve("state");
         assertThatThrownBy(() -> launch(folder.resolve("other")))
                 .isInstanceOf(StartupException.class)
-                .hasMessage("another agent runs with the state-dir " + state + "; give each its own with --state-dir");
+                .hasMessage("another agent is running with the state-dir " + state + "; give each its own with --state-dir");
         // Stopping the first agent releases the lock.
         agent.stop();
         agent = launch(folder.resolve("other"));

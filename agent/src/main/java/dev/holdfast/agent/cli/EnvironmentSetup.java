@@ -48,7 +48,7 @@ import picocli.CommandLine.ParseResult;
  * @param file the configuration that the agent will read
  */
 record EnvironmentSetup(Output output, Path file, Map<String, String> environment) {
-    private static final String HEADER = "# From the HOLDFAST_ variables. Edits may be lost when those change: ";
+    private static final String HEADER = "# Generated from the HOLDFAST_ variables. Edits may be lost when they change. Checksum: ";
 
     /** Brings the file up to date. Returns false, and says why, if the agent must not start. */
     boolean write() throws ConfigException, InterruptedException {
@@ -65,7 +65,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                             + String.valueOf(e.getMessage())
                                     .replace("--interface NAME", Variable.INTERFACE.toString()));
         } catch (IOException e) {
-            output.err().println("error: " + file + " can't be written: " + StateFolder.describeError(e));
+            output.err().println("error: cannot write " + file + ": " + StateFolder.describeError(e));
         } finally {
             output.err().flush();
             output.out().flush();
@@ -98,14 +98,15 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                             actual -> output.err()
                                     .println(
                                             "warning: set " + Variable.VIRTUAL_ROUTER_ID + "=" + actual
-                                                    + " on all hosts. That is this cluster's id, which a new host can't learn while the others are off"));
+                                                    + " on all hosts. This cluster uses that ID, which a new host"
+                                                    + " cannot discover while the other hosts are down"));
             draft.commit();
         }
         Optional<URI> formerAlerts = previous.flatMap(config -> config.local().initialAlertUrl());
         if (formerAlerts.isPresent() && !formerAlerts.equals(alerts)) {
             output.err()
                     .println("warning: " + Variable.ALERTS
-                            + " is only the first value. To change it on all hosts: sudo holdfast set alerts URL");
+                            + " only sets the initial alert URL. To change it on all hosts, run: sudo holdfast set alerts URL");
         }
     }
 
@@ -222,7 +223,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                 .findFirst()
                 .map(InitDefaults::priorityOf)
                 .orElseThrow(
-                        () -> new IllegalArgumentException("this host has no address of its own on " + nic.name()));
+                        () -> new IllegalArgumentException("this host has no IP address of its own on " + nic.name()));
     }
 
     /** Another free id is no way out of a collision, because the next host might not see the same routers. */
@@ -231,8 +232,8 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
             if (location.master().isEmpty() && advert.virtualRouterId() == id) {
                 throw new InitRefusedException(
                         InitRefusal.ID_TAKEN,
-                        advert.source() + " uses the virtual router id " + id + " for other addresses. Set "
-                                + Variable.VIRTUAL_ROUTER_ID + " to another number of 1..255, the same on all hosts");
+                        advert.source() + " already uses virtual router ID " + id + " for other addresses. Set "
+                                + Variable.VIRTUAL_ROUTER_ID + " to a different number from 1 to 255, the same on all hosts");
             }
         }
     }
@@ -244,7 +245,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
             EnvironmentSettings.names().stream()
                     .filter(name -> !environment.getOrDefault(name, "").isEmpty() && !text.contains(name))
                     .forEach(
-                            name -> output.err().println("warning: " + name + " is ignored, because there is " + file));
+                            name -> output.err().println("warning: " + name + " is ignored, because " + file + " exists"));
             output.err().flush();
         } catch (IOException e) {
             // The loader names the fault.

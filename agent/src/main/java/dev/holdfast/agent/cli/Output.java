@@ -64,7 +64,7 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
                 .filter(fit ? Finding::isProblem : Finding::isError)
                 .forEach(finding -> err.println(
                         fit
-                                ? "warning: " + finding.text() + " To do: " + String.join(" ", finding.remedy())
+                                ? "warning: " + finding.text() + " Action: " + String.join(" ", finding.remedy())
                                 : "error: " + finding.text() + " ["
                                         + finding.code().label() + "]"));
         err.flush();

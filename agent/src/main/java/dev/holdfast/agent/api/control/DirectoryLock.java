@@ -57,7 +57,7 @@ public final class DirectoryLock implements Closeable {
             Files.setPosixFilePermissions(directory.resolve(lockFile), OWNER_ONLY);
         } catch (IOException e) {
             throw new IOException(
-                    "the " + displayName + " " + directory + " can't be used: " + RunDir.describeError(e), e);
+                    "cannot use the " + displayName + " " + directory + ": " + RunDir.describeError(e), e);
         }
         @Nullable FileLock lock = null;
         try {
@@ -67,11 +67,11 @@ public final class DirectoryLock implements Closeable {
         } catch (IOException e) {
             channel.close();
             throw new IOException(
-                    "the " + displayName + " " + directory + " can't be locked: " + RunDir.describeError(e), e);
+                    "cannot lock the " + displayName + " " + directory + ": " + RunDir.describeError(e), e);
         }
         if (lock == null) {
             channel.close();
-            throw new AlreadyLockedException("another agent runs with the " + displayName + " " + directory);
+            throw new AlreadyLockedException("another agent is running with the " + displayName + " " + directory);
         }
         return new DirectoryLock(channel);
     }

@@ -85,14 +85,16 @@ public record EnvironmentSettings(Map<Variable, String> values) {
         }
         if (!values.containsKey(Variable.VIP)) {
             throw new IllegalArgumentException(
-                    Variable.VIP + " is missing, and there is no " + DefaultPaths.CONFIG_FILE
-                            + ". Set it to a free address of your network, or mount a configuration with -v /etc/holdfast:/etc/holdfast");
+                    Variable.VIP + " is not set, and " + DefaultPaths.CONFIG_FILE + " does not exist."
+                            + " Set the variable to an unused IP address in this host's subnet,"
+                            + " or mount a configuration with -v /etc/holdfast:/etc/holdfast");
         }
         String token = values.getOrDefault(Variable.TOKEN, "");
         if (isWeak(token)) {
             throw new IllegalArgumentException(
-                    Variable.TOKEN + (token.isEmpty() ? " is missing" : " is too easy to guess")
-                            + ". All hosts need the same one, with at least 32 random characters. To make one: openssl rand -hex 32");
+                    Variable.TOKEN + (token.isEmpty() ? " is not set" : " is too easy to guess")
+                            + ". All hosts need the same token, with at least 32 random characters."
+                            + " To generate one, run: openssl rand -hex 32");
         }
         return new EnvironmentSettings(values);
     }
@@ -103,9 +105,9 @@ public record EnvironmentSettings(Map<Variable, String> values) {
                 Suggestions.closest(name.substring(0, split), List.of(PREFIX)).isPresent();
         if (meantForUs && !names().contains(name) && !OTHERS.contains(name)) {
             // A forgotten "=" makes the value a part of the name.
-            throw new IllegalArgumentException("there is no variable "
+            throw new IllegalArgumentException("unknown variable "
                     + name.replaceFirst("(?s)([^A-Za-z_]|(?<=.{32}).).*", "...")
-                    + "; accepted, also with " + FILE_SUFFIX + ": "
+                    + "; supported variables (each also with the suffix " + FILE_SUFFIX + "): "
                     + Stream.of(Variable.values()).map(Variable::toString).collect(Collectors.joining(", ")));
         }
     }
@@ -124,7 +126,7 @@ public record EnvironmentSettings(Map<Variable, String> values) {
             return new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8).strip();
         } catch (IOException | InvalidPathException e) {
             throw new IllegalArgumentException(
-                    "the file of " + variable + FILE_SUFFIX + " can't be read; mount it with -v");
+                    "cannot read the file named by " + variable + FILE_SUFFIX + "; mount it into the container with -v");
         }
     }
 

@@ -167,14 +167,14 @@ class ControlServerTest {
     void rejectsSecondLockOnRunDir() {
         assertThatThrownBy(() -> RunDir.acquire(runDir.path()))
                 .isInstanceOf(IOException.class)
-                .hasMessage("another agent runs with the run-dir " + runDir.path());
+                .hasMessage("another agent is running with the run-dir " + runDir.path());
     }
 
     @Test
     void reportsRunDirThatCannotBeCreated() throws IOException {
         Path file = Files.createFile(folder.resolve("file"));
         assertThatThrownBy(() -> RunDir.acquire(file.resolve("run")))
-                .hasMessageStartingWith("the run-dir " + file.resolve("run") + " can't be used");
+                .hasMessageStartingWith("cannot use the run-dir " + file.resolve("run") + ": ");
     }
 
     /**

@@ -37,7 +37,7 @@ class EnvironmentSettingsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            ''                                       | is missing
+            ''                                       | is not set
             secret                                   | is too easy to guess
             aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa | is too easy to guess
             changemechangemechangemechangemechangeme | is too easy to guess
@@ -46,7 +46,7 @@ class EnvironmentSettingsTest {
         assertThatThrownBy(() -> read("HOLDFAST_TOKEN", token))
                 .hasMessage(
                         "HOLDFAST_TOKEN " + fault
-                                + ". All hosts need the same one, with at least 32 random characters. To make one: openssl rand -hex 32");
+                                + ". All hosts need the same token, with at least 32 random characters. To generate one, run: openssl rand -hex 32");
     }
 
     @ParameterizedTest
@@ -59,7 +59,7 @@ class EnvironmentSettingsTest {
     void rejectsMistypedVariable(String name, String shown) {
         assertThatThrownBy(() -> read(name, "x"))
                 .hasMessage(
-                        "there is no variable " + shown + "; accepted, also with _FILE: HOLDFAST_VIP, HOLDFAST_TOKEN,"
+                        "unknown variable " + shown + "; supported variables (each also with the suffix _FILE): HOLDFAST_VIP, HOLDFAST_TOKEN,"
                                 + " HOLDFAST_INTERFACE, HOLDFAST_ALERTS, HOLDFAST_POLICY, HOLDFAST_PRIORITY, HOLDFAST_VIRTUAL_ROUTER_ID");
     }
 
@@ -74,7 +74,7 @@ class EnvironmentSettingsTest {
         assertThatThrownBy(() -> read("HOLDFAST_TOKEN_FILE", file))
                 .hasMessage("set only one of HOLDFAST_TOKEN and HOLDFAST_TOKEN_FILE");
         assertThatThrownBy(() -> read("HOLDFAST_TOKEN", "", "HOLDFAST_TOKEN_FILE", TOKEN))
-                .hasMessage("the file of HOLDFAST_TOKEN_FILE can't be read; mount it with -v");
+                .hasMessage("cannot read the file named by HOLDFAST_TOKEN_FILE; mount it into the container with -v");
     }
 
     @Test
