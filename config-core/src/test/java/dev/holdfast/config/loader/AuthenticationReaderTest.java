@@ -91,7 +91,7 @@ class AuthenticationReaderTest {
 
     @ParameterizedTest
     @CsvSource({
-        "file = /no-such-key, keys.1.file, /no-such-key can't be read here",
+        "file = /no-such-key, keys.1.file, /no-such-key cannot be read here",
         "credential = none, keys.1.credential, LoadCredential=NAME:PATH"
     })
     void onlyWarnsAboutUnreadableKeyWhenValidating(String source, String key, String text) throws ConfigException {

@@ -193,7 +193,7 @@ class ConfigHostChecksTest {
                 .hasSize(2)
                 .allSatisfy(warning -> {
                     assertThat(warning.reason()).isEqualTo(WarningReason.INTERFACE_IS_PORT);
-                    assertThat(warning.message()).contains("is a port of br0", "write br0");
+                    assertThat(warning.message()).contains("is a port of br0", "set the interface to br0");
                 })
                 .extracting(warning -> warning.position().line())
                 .containsExactly(3, 7);

@@ -408,8 +408,8 @@ class HoconLoaderTest {
             addresses = ["10.0.0.300"]                | addresses[0]        | 10.0.0.300 | MALFORMED  | ADDRESS/PREFIX
             addresses = ["10.0.0.70/33"]              | addresses[0]        | 10.0.0.70/33 | MALFORMED | ADDRESS/PREFIX
             addresses = ["vip.example/24"]            | addresses[0]        | vip.example | MALFORMED | ADDRESS/PREFIX
-            addresses = ["224.0.0.18"]                | addresses[0]        | 224.0.0.18 | OUT_OF_RANGE | of a host
-            addresses = ["0.0.0.0"]                   | addresses[0]        | 0.0.0.0  | OUT_OF_RANGE | of a host
+            addresses = ["224.0.0.18"]                | addresses[0]        | 224.0.0.18 | OUT_OF_RANGE | a host address
+            addresses = ["0.0.0.0"]                   | addresses[0]        | 0.0.0.0  | OUT_OF_RANGE | a host address
             addresses = ["10.0.0.70", "fd00::1"]      | addresses[1]        | fd00::1  | CONFLICT     | one family
             version = 2, addresses = ["fd00::1/64"]   | version             | 2        | CONFLICT     | VRRPv3
             addresses = ["10.0.0.7", "10.0.0.7/24"]   | addresses[1]           | 10.0.0.7 | DUPLICATE    | each address once
@@ -527,7 +527,7 @@ class HoconLoaderTest {
                     assertThat(fault.reason()).isEqualTo(FaultReason.DUPLICATE);
                     assertThat(fault.key()).hasValue("holdfast.vrrp.instances.b.virtual-router-id");
                     assertThat(fault.position().line()).isEqualTo(3);
-                    assertThat(fault.accepted()).contains("eth0", "a has it");
+                    assertThat(fault.accepted()).contains("eth0", "a already uses it");
                 });
         assertThat(load(twoInstances.formatted("eth1", "10.0.0.2"))
                         .config()
@@ -553,7 +553,7 @@ class HoconLoaderTest {
 
         assertThat(faults).singleElement().satisfies(fault -> {
             assertThat(fault.reason()).isIn(FaultReason.CONFLICT, FaultReason.OUT_OF_RANGE);
-            assertThat(fault.message()).contains("10.0.0.70", "virtual");
+            assertThat(fault.message()).contains("10.0.0.70", "not a VIP");
         });
     }
 
@@ -728,7 +728,7 @@ class HoconLoaderTest {
         Path large = Files.write(dir.resolve("large.conf"), new byte[(1 << 20) + 1]);
 
         assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(missing)))
-                .hasMessage(missing + ": can't be read; accepted: a file that exists");
+                .hasMessage(missing + ": cannot be read; accepted: a file that exists");
         assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(dir)))
                 .hasMessageContaining("not a directory");
         // Reading a FIFO without a writer would block forever, and /dev/zero never ends.
@@ -737,7 +737,7 @@ class HoconLoaderTest {
                 .isZero();
         for (Path special : List.of(fifo, Files.createSymbolicLink(dir.resolve("zero.conf"), Path.of("/dev/zero")))) {
             assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(special)))
-                    .hasMessage(special + ": can't be read; accepted: a regular file");
+                    .hasMessage(special + ": cannot be read; accepted: a regular file");
         }
         assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(large)))
                 .hasMessageContaining("at most");
@@ -788,8 +788,8 @@ class HoconLoaderTest {
     @CsvSource(quoteCharacter = '`', delimiter = '|', textBlock = """
                     include "main.conf"                            | a file includes itself
                     include "main"\\ninclude "main"                | a file includes itself
-                    include required("nowhere")                    | nowhere: can't be read; accepted: a file that exists
-                    include required(file("nowhere.conf"))         | nowhere.conf: can't be read; accepted: a file that exists
+                    include required("nowhere")                    | nowhere: cannot be read; accepted: a file that exists
+                    include required(file("nowhere.conf"))         | nowhere.conf: cannot be read; accepted: a file that exists
                     include url("http://127.0.0.1:1/holdfast.conf")| files only, not of url(...)
                     include classpath("version")                   | files only, not of classpath(...)
                     include "a\\u0000b"                            | a file name

@@ -128,7 +128,7 @@ class PeersReaderTest {
             seeds  = ["10.0.0.70"]                                        | not VIPs
             seeds  = ["10.0.0.1", "10.0.0.1:9652"]                        | each agent once
             seeds  = ["cube01"]                                           | IP address
-            seeds  = ["224.0.0.18"]                                       | own addresses
+            seeds  = ["224.0.0.18"]                                       | own IP addresses
             seeds  = ["10.0.0.1:0"]                                       | 1..65535
             listen = "localhost:1"                                        | IP address
             seed = []                                                     | did you mean seeds

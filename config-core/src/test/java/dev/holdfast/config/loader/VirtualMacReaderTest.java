@@ -82,7 +82,7 @@ class VirtualMacReaderTest {
         assertThat(error.faults()).singleElement().satisfies(fault -> {
             assertThat(fault.reason()).isEqualTo(FaultReason.DUPLICATE);
             assertThat(fault.key()).hasValue("holdfast.vrrp.instances.b.virtual-mac.name");
-            assertThat(fault.accepted()).contains("a has it");
+            assertThat(fault.accepted()).contains("a already uses it");
         });
     }
 }
