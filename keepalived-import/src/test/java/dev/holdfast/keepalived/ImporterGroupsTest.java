@@ -306,7 +306,7 @@ class ImporterGroupsTest {
                 .hasSize(isTracked ? 2 : 1);
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
-                .filteredOn(message -> message.contains("load can't take"))
+                .filteredOn(message -> message.contains("load cannot move"))
                 .hasSize(isTracked ? 0 : 1);
     }
 

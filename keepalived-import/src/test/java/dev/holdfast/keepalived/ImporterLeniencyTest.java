@@ -178,7 +178,7 @@ class ImporterLeniencyTest {
                 .isEmpty();
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
-                .anyMatch(message -> message.contains("load can't take 10.0.0.70 from this host, as in keepalived"));
+                .anyMatch(message -> message.contains("load cannot move 10.0.0.70 away from this host, as in keepalived"));
     }
 
     @ParameterizedTest
@@ -238,7 +238,7 @@ class ImporterLeniencyTest {
                         .warnings()
                         .getFirst()
                         .text())
-                .contains("loses", "10.0.0.5/24 dev eth0");
+                .contains("will lose", "10.0.0.5/24 dev eth0");
     }
 
     @Test

@@ -143,17 +143,17 @@ class ImporterProtocolTest {
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::text)
                 .satisfiesExactly(
-                        vip -> assertThat(vip).startsWith("nobody holds 10.0.0.72: "),
+                        vip -> assertThat(vip).startsWith("10.0.0.72 is ignored, "),
                         peer -> assertThat(peer).contains("10.0.0.62"));
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            10.0.0.71,                           |              | nobody holds 10.0.0.71,,
-            vip.example                          |              | nobody holds vip.example,
-            fd00::71                             |              | nobody holds fd00::71,
+            10.0.0.71,                           |              | 10.0.0.71, is ignored,
+            vip.example                          |              | vip.example is ignored,
+            fd00::71                             |              | fd00::71 is ignored,
             10.0.0.71 label eth0:0123456789      | 10.0.0.71/32 |
-            10.0.0.71 label eth0:0123456789a     |              | nobody holds 10.0.0.71,
+            10.0.0.71 label eth0:0123456789a     |              | 10.0.0.71 is ignored,
             10.0.0.71/33                         | 10.0.0.71/32 | 10.0.0.71/33 means /32
             10.0.0.71/255.255.255.0              | 10.0.0.71/32 | 10.0.0.71/255.255.255.0 means /32
             """)

@@ -420,7 +420,7 @@ class ImporterSyntaxTest {
         assertThat(importFile(text.replace("10.0.0.70/24", "127.0.0.2")).hocon())
                 .contains("127.0.0.2");
         assertThat(importExpectingFailure(text.replace("10.0.0.70/24", "127.0.0.1")))
-                .hasMessageContaining("localhost");
+                .hasMessageContaining("loopback");
     }
 
     static Stream<Arguments> missingLines() {

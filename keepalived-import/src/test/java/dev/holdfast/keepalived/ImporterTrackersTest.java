@@ -138,7 +138,7 @@ class ImporterTrackersTest {
         assertThat(imported.warnings())
                 .filteredOn(warning -> warning.reason() == WarningReason.KEEPALIVED_MEANING)
                 .extracting(warning -> warning.position().line() + " "
-                        + warning.text().replaceFirst(" can't take 10.0.0.70 from this host, .*", ""))
+                        + warning.text().replaceFirst(" cannot move 10.0.0.70 away from this host, .*", ""))
                 .containsExactly(
                         "11 a",
                         "12 a,",
@@ -202,7 +202,7 @@ class ImporterTrackersTest {
                 .extracting(ConfigWarning::text)
                 .satisfiesExactly(
                         plain -> assertThat(plain)
-                                .startsWith("plain can't take 10.0.0.70 from this host")
+                                .startsWith("plain cannot move 10.0.0.70 away from this host")
                                 .contains("root is not allowed to execute"),
                         gone -> assertThat(gone).endsWith("gone does not exist"),
                         noLine -> assertThat(noLine).endsWith("it has no \"script\" line"),

@@ -388,7 +388,7 @@ class KeepalivedImporterTest {
                         "}\n vrrp_script t {\nscript /t\nweight 300\ninterval 0\nrise 0\nfall 2x",
                         "weight = 253",
                         "2x means 2"),
-                arguments("}\n vrrp_script t {\nscript /t\ninterval 0", "interval = 1s", "0 is treated as 1"));
+                arguments("}\n vrrp_script t {\nscript /t\ninterval 0", "interval = 1s", "0 means 1"));
     }
 
     /** keepalived does not reject a file for an invalid number; it usually falls back to the default. */
