@@ -183,7 +183,7 @@ class CheckProbeTest {
             long start = System.nanoTime();
             track(http("http://127.0.0.1:" + server.port() + "/"), SHORT_TIMEOUT);
             awaitState(RiseFall.State.DOWN);
-            assertThat(detail()).isEqualTo("no answer within 300 ms");
+            assertThat(detail()).isEqualTo("no response within 300 ms");
             await().until(() -> server.connections.get() >= 4);
             // If checks do not overlap, three timeouts must pass before the fourth request.
             assertThat(Duration.ofNanos(System.nanoTime() - start))
@@ -299,7 +299,7 @@ class CheckProbeTest {
                     new CheckConfig.Tcp(InetSocketAddress.createUnresolved("127.0.0.1", server.getLocalPort())),
                     SHORT_TIMEOUT);
             awaitState(RiseFall.State.DOWN);
-            assertThat(detail()).isEqualTo("no answer within 300 ms");
+            assertThat(detail()).isEqualTo("no response within 300 ms");
         }
     }
 

@@ -75,7 +75,7 @@ class FileTrackerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"/dev/null, not a regular file", "/proc/version, no number", "number, symbolic links"})
+    @CsvSource({"/dev/null, not a regular file", "/proc/version, not contain a number", "number, symbolic links"})
     void keepsValueAndReportsReasonWhenFileIsUnreadable(Path target, String reason) throws IOException {
         Path file = Files.writeString(folder.resolve("number"), "5");
         trackWithWeightOne(file);

@@ -60,7 +60,7 @@ class ProcessTrackerTest {
         assertThat(detail()).isEqualTo("1 running");
         process.destroyForcibly();
         await().until(() -> faultFrom("process p").equals(priorities.get("VI_1")));
-        assertThat(detail()).isEqualTo("0 running, wanted: 1 or more");
+        assertThat(detail()).isEqualTo("0 running, expected: 1 or more");
         startProcess("600");
         awaitState(RiseFall.State.UP);
     }
