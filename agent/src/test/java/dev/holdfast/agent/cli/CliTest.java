@@ -70,10 +70,10 @@ class CliTest {
                     check -c a --config-id b        | only works with --keepalived-conf
                     status --yaml                   | --yaml
                     import                          | FILE
-                    heal                            | a command is missing
+                    heal                            | missing subcommand
                     heal force                      | force
                     status --watch --json           | --watch does not work with --json
-                    completion                      | a command is missing
+                    completion                      | missing subcommand
                     init                            | --vip ADDRESS[/PREFIX] is required
                     init --vip 10.0.0               | is not an IPv4 or IPv6 address
                     version --json                  | --json

@@ -235,7 +235,7 @@ class InitCommandTest {
         assertThat(terminal.questions()).hasSize(5);
         assertThat(terminal.questions().subList(0, 3)).allMatch(question -> question.startsWith("Virtual IP"));
         assertThat(terminal.questions().subList(3, 5))
-                .allMatch(question -> question.startsWith("The network interface"));
+                .allMatch(question -> question.startsWith("Network interface"));
         assertThat(err.toString())
                 .contains("\"10.0.0\" is not an IPv4", "is a multicast address", "this host has no interface nosuch0");
         assertThat(file).doesNotExist();

@@ -112,7 +112,7 @@ class DoctorChecksTest {
                         advert("10.0.0.1", /* id= */ 52, PRIORITY, "10.0.0.98")),
                 CONFIG_FIX);
         assertThat(labels(findings)).containsExactly("vrid-in-use");
-        assertThat(findings.getFirst().text()).contains("10.0.0.1 uses", "10.0.0.99");
+        assertThat(findings.getFirst().text()).contains("10.0.0.1 advertises", "10.0.0.99");
         assertThat(findings.getFirst().remedy().getFirst())
                 .startsWith(
                         "printf '\\n%s\\n' 'holdfast.vrrp.instances.VI_1.virtual-router-id = 53' >> /etc/holdfast/holdfast.conf")
