@@ -114,9 +114,9 @@ class AgentTest {
         assertThat(status.at("/instances/0/vipConflicts/0/mac").asText()).isEqualTo("02:00:00:00:00:07");
         assertThat(HostStatusText.format(Reports.read(status, HostReport.class), Clock.systemUTC()))
                 .contains(
-                        " and another host both hold 10.0.0.70 [vip-conflict]\n",
-                        "    The two don't hear each other. The other has the MAC 02:00:00:00:00:07.\n",
-                        "    Seen: the clock of 10.0.0.61 is 3600 s behind this host's, or old advertisements are"
+                        " and another device are both using VIP 10.0.0.70 [vip-conflict]\n",
+                        "    Clients may reach either of them. The other device has the MAC address 02:00:00:00:00:07.\n",
+                        "    Signed VRRP advertisements show that the clock of 10.0.0.61 is 3600 s behind this host's, or old advertisements are"
                                 + " being replayed.\n",
                         "  adverts refused since the start, by reason: auth_data 3\n");
         assertThat(status.at("/swarm/enabled").asBoolean()).isFalse();

@@ -89,7 +89,7 @@ class AddressCasesTest {
         up(b, file("check_broken_everywhere"));
         awaitBothReady();
         List.of(a, b).forEach(engine -> compose(engine, "exec -T dns busybox sh -c 'mkdir -p /tmp; touch /tmp/sick'"));
-        awaitStatus("The health check of dns fails on every host");
+        awaitStatus("The health check of dns is failing on every host");
         Await.holdsFor("the address answers", PROMPTLY, this::resolves);
 
         up(a, file("both_recreated"));
@@ -136,7 +136,7 @@ class AddressCasesTest {
                 b, "tar -cC engine/root . | docker import -c 'LABEL holdfast.address=" + ADDRESS + "' - labelled");
         b.docker("run", "-d", "--publish=80:80", "--stop-signal=KILL", "labelled", "/bin/busybox", "httpd", "-f");
         awaitStatus("Port 53 is not published there");
-        awaitStatus("comes from its image");
+        awaitStatus("is inherited from its image");
         Await.holdsFor(
                 "nobody holds the address", PROMPTLY, () -> lab.holders(ADDRESS).isEmpty());
 

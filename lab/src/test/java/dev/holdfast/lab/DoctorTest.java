@@ -272,7 +272,7 @@ class DoctorTest {
             Await.until(
                     "the reason on " + agent.host().name(),
                     LIMIT,
-                    () -> agent.command("status").contains("another version of VRRP"));
+                    () -> agent.command("status").contains("a different VRRP version"));
         }
     }
 

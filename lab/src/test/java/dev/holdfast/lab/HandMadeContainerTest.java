@@ -145,7 +145,7 @@ class HandMadeContainerTest {
                 Await.LIMIT,
                 () -> holdfast(a, "whatif --lose b")
                         .contains(
-                                "You must then restart Docker there yourself: the agent's container was not started"
+                                "You must then restart Docker on that host yourself: the agent's container was not started"
                                         + " with --restart always."));
 
         on(a, "docker update --restart always holdfast");
@@ -153,7 +153,7 @@ class HandMadeContainerTest {
                 "the end of the warning",
                 Await.LIMIT,
                 () -> !holdfast(a, "status").contains("container-limited"));
-        assertThat(holdfast(a, "whatif --lose b")).contains(", and restarts Docker there.");
+        assertThat(holdfast(a, "whatif --lose b")).contains(" and restarts Docker there.");
         assertThat(lab.holders(VIP)).containsExactly(a.host());
 
         a.host()

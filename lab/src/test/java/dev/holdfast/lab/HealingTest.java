@@ -194,8 +194,8 @@ class HealingTest {
         Await.until(
                 "the forecast",
                 LIMIT,
-                () -> worker.tryCommand("whatif", "--lose", "a").out().contains("b heals it"));
-        assertThat(worker.command("whatif", "--lose", "a,gateway")).contains("b does not heal it", "witness-unreachable");
+                () -> worker.tryCommand("whatif", "--lose", "a").out().contains("b forces a new cluster"));
+        assertThat(worker.command("whatif", "--lose", "a,gateway")).contains("b does not recover the quorum", "witness-unreachable");
 
         engines.getFirst().host().link().cut();
         Await.until("b to lead", LIMIT, () -> Swarm.leads(left));

@@ -176,7 +176,7 @@ class IncidentsTest {
         awaitAllWell();
 
         assertThat(messages).extracting(Message::urgent).containsExactly(true, false);
-        assertThat(messages.getFirst().title()).isEqualTo("No container is ready for " + Examples.ADDRESS);
+        assertThat(messages.getFirst().title()).isEqualTo("No container is ready to serve VIP " + Examples.ADDRESS);
         assertThat(messages.getLast().text()).contains(Examples.ADDRESS + "\" ends after");
     }
 

@@ -97,7 +97,7 @@ class LyingAgentTest {
         lost.forEach(engine -> engine.host().link().cut());
         master.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
         master.awaitRefusal("peer-sees-leader", SOON);
-        assertThat(master.command("status", "localhost")).contains("another agent sees a leader", "liar");
+        assertThat(master.command("status", "localhost")).contains("another agent still sees a Swarm leader", "liar");
         assertThat(cluster.forceCalls()).isZero();
 
         reload(cluster, List.of(survivor, worker), agents, honest);

@@ -61,7 +61,7 @@ class OperatorTest {
                 LIMIT,
                 () -> agentB.command("status", "localhost").contains("would force"));
         assertThat(agentB.command("status", "localhost"))
-                .contains("Role: MASTER", "Policy: observe", "To do: Turn healing on");
+                .contains("Role: MASTER", "Policy: observe", "To do: Enable automatic recovery");
         assertThat(agentB.tryCommand("heal", "now").ok())
                 .as("an order without a yes")
                 .isFalse();
@@ -78,7 +78,7 @@ class OperatorTest {
         Await.until(
                 "the order in the history",
                 LIMIT,
-                () -> agentB.command("history").contains("an operator's order"));
+                () -> agentB.command("history").contains("an operator requested this recovery"));
     }
 
     @Test
@@ -145,7 +145,7 @@ class OperatorTest {
                     "the finding",
                     LIMIT,
                     () -> agent.status().findValuesAsText("code").contains("forced-externally"));
-            assertThat(agent.command("status", "localhost")).contains("somebody else");
+            assertThat(agent.command("status", "localhost")).contains("without Holdfast");
         }
         assertThat(engines.getFirst().forceCalls()).isZero();
     }

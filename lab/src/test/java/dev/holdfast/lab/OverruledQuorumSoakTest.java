@@ -39,7 +39,7 @@ class OverruledQuorumSoakTest {
                     .network()
                     .split(List.of(List.of(forcing.host(), trial.cluster().gateway()), SwarmCluster.hosts(majority)));
             change(SwarmCluster.awaitLeader(majority, SwarmTrial.RAFT), tool);
-            awaitStatus(agent, "changes made here may be dropped");
+            awaitStatus(agent, "changes made on this side may be discarded");
             Await.until("the force", SwarmTrial.RAFT, () -> forcing.forceCalls() == 1);
             Swarm.createConfig(SwarmCluster.awaitLeader(List.of(forcing), SwarmTrial.RAFT), "elsewhere", "1");
             agent.restart();
@@ -49,10 +49,10 @@ class OverruledQuorumSoakTest {
             for (Dockerd engine : trial.managers()) {
                 awaitStatus(
                         trial.agent(engine),
-                        "forced while the other managers had a leader",
+                        "forced a new cluster while the other managers still had a leader",
                         "secret key (created)",
                         "service removed (removed)",
-                        "lists what was kept");
+                        "to list the saved specs");
             }
             agent.restart();
             Await.until(

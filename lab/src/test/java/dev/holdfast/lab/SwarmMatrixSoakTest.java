@@ -311,7 +311,7 @@ class SwarmMatrixSoakTest {
                             SwarmTrial.RAFT,
                             () -> agent.tryCommand("status").out().contains("[port-not-at-vip]"));
                     assertThat(agent.tryCommand("status", "--json").out())
-                            .contains("port 8088 of shop answers only on w1");
+                            .contains("port 8088 of shop is published only on w1");
                     master.docker("service", "scale", "--detach", "shop=2");
                     Await.until(
                             "no warning",

@@ -283,7 +283,7 @@ final class SwarmTrial {
         List<String> steps = agent(engine)
                 .command("status", "localhost")
                 .lines()
-                .map(String::strip)
+                .map(line -> line.strip().replaceFirst("^sudo ", ""))
                 .filter(line -> line.matches("(systemctl|docker|cp|mv|rm) .*"))
                 .toList();
         assertThat(steps).isNotEmpty();

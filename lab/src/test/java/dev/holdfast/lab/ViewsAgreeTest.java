@@ -65,7 +65,7 @@ class ViewsAgreeTest {
         assertAllViewsSay(List.of(b, a), "weight-too-small");
         assertThat(a.tryCommand("check", hostA.folder().resolve("holdfast.conf").toString())
                         .err())
-                .contains("A failed check can never move " + Router.VIP);
+                .contains("A failed health check can never cause a failover of " + Router.VIP);
 
         a.reload(config(hostA, 200, "track.scripts = [broken]"));
         assertAllViewsSay(List.of(b, a), "instance-fault", "no-failover-target");

@@ -309,7 +309,7 @@ class IncidentTextsTest {
         step("both DNS containers die", () -> setBoth.accept(Claimant.State.DOWN), 60);
         status(cube03);
         step("they are started", () -> setBoth.accept(Claimant.State.READY), 5);
-        finish("dns", "No container is ready for 10.0.0.53");
+        finish("dns", "No container is ready to serve VIP 10.0.0.53");
     }
 
     @Test
@@ -318,7 +318,7 @@ class IncidentTextsTest {
         step("many strangers send adverts", () -> cluster.setStrayAdverts(true), 240);
         status(cube03);
         step("they stop", () -> cluster.setStrayAdverts(false), 5);
-        finish("stray-adverts", "Another device's adverts for 10.0.0.70 are refused");
+        finish("stray-adverts", "VRRP advertisements for 10.0.0.70 are being rejected");
     }
 
     @Test
@@ -369,7 +369,7 @@ class IncidentTextsTest {
         step("Docker stops on cube02", () -> cube02.setDocker(false), 300);
         status(cube03);
         step("it starts again", () -> cube02.setDocker(true), 60);
-        finish("cause-first", "Docker does not answer on cube02");
+        finish("cause-first", "Docker is not responding on cube02");
     }
 
     @Test
@@ -555,8 +555,8 @@ class IncidentTextsTest {
         assertThat(cube03.status().problems())
                 .filteredOn(Finding::isError)
                 .extracting(Finding::title)
-                .containsExactly("The Swarm node on cube02 needs a repair");
-        finish("only-manager-renumbered", "The Swarm node on cube02 needs a repair");
+                .containsExactly("The Swarm node on cube02 needs a manual repair");
+        finish("only-manager-renumbered", "The Swarm node on cube02 needs a manual repair");
     }
 
     @Test

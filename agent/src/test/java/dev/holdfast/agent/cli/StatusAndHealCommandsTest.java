@@ -41,10 +41,10 @@ class StatusAndHealCommandsTest {
             {"state": "NO_LEADER", "detail": "no leader, it says", "wouldForce": true, "advertise": "10.0.0.1",
              "reason": "quorum-lost", "explanation": "new cluster",
              "managers": [{"name": "b (10.0.0.2:2377)", "liveness": "silent"}],
-             "overridden": [{"reason": "hold", "text": "no leader, but not yet for long enough"}]}""";
+             "overridden": [{"reason": "hold", "text": "the Swarm has no leader, but the hold time has not elapsed yet"}]}""";
     private static final String PREVIEW_REFUSED = """
             {"state": "HAS_LEADER", "detail": "2 managers", "wouldForce": false, "advertise": null,
-             "reason": "has-leader", "explanation": "the swarm has a leader", "managers": [], "overridden": []}""";
+             "reason": "has-leader", "explanation": "the Swarm has a leader", "managers": [], "overridden": []}""";
     private static final String OUTCOME_HEALED = """
             {"result": "success", "networkWorks": true, "detail": "Docker answered m1", "reason": "quorum-lost", "explanation": ""}""";
     private static final String OUTCOME_FAILED = """
@@ -237,7 +237,7 @@ class StatusAndHealCommandsTest {
                         "Role: MASTER\n",
                         "Policy: observe\n",
                         "Now: would force [quorum-lost]: new cluster\n",
-                        "To do: Turn healing on with sudo holdfast set policy guarded",
+                        "To do: Enable automatic recovery with sudo holdfast set policy guarded",
                         "Forces: 1 in a row; the last one ",
                         "Refused since the start: witness-unreachable 2\n",
                         "Repairs:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n");

@@ -46,7 +46,7 @@ class ManualPolicyTest {
         assertThat(alert.urgent()).isTrue();
         assertThat(alert.text().lines())
                 .contains(
-                        "The Swarm has no leader. Nothing can be started or moved."
+                        "The Swarm has no leader. Running containers are not affected, but Swarm cannot start or reschedule tasks."
                                 + " Running containers keep running, but tasks of the lost hosts are not replaced."
                                 + " Holdfast will not force a new cluster by itself, because the policy on h3 is manual.",
                         "To do: If the missing managers are really down, and not just cut off by a network partition,"

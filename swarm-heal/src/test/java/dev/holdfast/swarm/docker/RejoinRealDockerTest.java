@@ -410,7 +410,7 @@ class RejoinRealDockerTest {
                 awaitPlan(
                         two,
                         plan -> plan.reasonLabel().equals("grace")
-                                && plan.explanation().contains("raft does not have it"));
+                                && plan.explanation().contains("it is not a Raft member"));
                 // While the port is blocked, neither Docker's own retries nor a new join succeed.
                 awaitPlan(
                         two,

@@ -6,6 +6,7 @@ import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -109,26 +110,26 @@ public final class HostFindings {
             add(
                     FindingCode.HOOK_FAILED,
                     hook.subject(),
-                    "A hook has failed on " + status.node(),
-                    "Seen: " + hook.text() + ".");
+                    "A hook failed on " + status.node(),
+                    "The " + hook.text() + ". Holdfast does not retry it, so its work may not have been done.");
         }
         status.alerts().failing().forEach((receiver, error) -> {
-            String title = status.node() + " could not send its last message by " + receiver;
-            add(FindingCode.ALERTS_FAILING, receiver, title, "The reason: " + error + ".");
+            String title = status.node() + " could not deliver its last notification via " + receiver;
+            add(FindingCode.ALERTS_FAILING, receiver, title, "You may miss alerts until this is fixed. Error: " + error + ".");
         });
     }
 
     private void checkProcess(AgentStatus.ProcessCounters process) {
         for (String task : process.failingTasks()) {
-            String title = "A part of Holdfast fails on " + status.node();
-            add(FindingCode.CHECK_FAILED, task, title, "It is the task " + task + ".");
+            String title = "A background task of Holdfast is failing on " + status.node();
+            add(FindingCode.CHECK_FAILED, task, title, "The agent keeps retrying the task " + task + ".");
         }
         if (!process.httpOpen()) {
             add(
                     FindingCode.HTTP_BIND_FAILED,
                     status.node(),
-                    "The port for metrics and the page can't be opened on " + status.node(),
-                    "Another program may have it.");
+                    "Holdfast cannot listen on its HTTP port on " + status.node(),
+                    "The status page and the metrics are unavailable on that host, probably because another program is using the port.");
         }
     }
 
@@ -137,7 +138,7 @@ public final class HostFindings {
     }
 
     private void add(FindingCode code, String subject, String title, String detail) {
-        problems.add(Finding.of(code, subject, title, detail));
+        problems.add(new Finding(code, subject, title, detail, Advice.remedyOn(code, status.node())));
     }
 
     private void addDuplicateName(String name, List<String> addresses) {
@@ -145,7 +146,7 @@ public final class HostFindings {
                 FindingCode.DUPLICATE_NAME,
                 name,
                 "The hosts at " + TextFormat.joinWithAnd(addresses) + " are both named " + name,
-                "They count as one. Usually a disk was cloned.");
+                "Holdfast counts them as one host, so the loss of either can go unnoticed. The usual cause is a cloned disk.");
     }
 
     private void checkAdvertSigning() {
@@ -156,8 +157,8 @@ public final class HostFindings {
             add(
                     FindingCode.ADVERTISEMENTS_UNSIGNED,
                     "adverts",
-                    "Adverts need no signature yet",
-                    "Any device on the network can take the address.");
+                    "Unsigned VRRP advertisements are still accepted",
+                    "Any device on the network can take over the VIP.");
         }
     }
 
@@ -167,8 +168,8 @@ public final class HostFindings {
             boolean isFirstForAddress = reported.add(conflict.address());
             if (isFirstForAddress) {
                 String address = conflict.address().toString();
-                String title = status.node() + " and another host both hold " + address;
-                String detail = "The two don't hear each other. The other has the MAC " + conflict.mac() + ".";
+                String title = status.node() + " and another device are both using VIP " + address;
+                String detail = "Clients may reach either of them. The other device has the MAC address " + conflict.mac() + ".";
                 add(FindingCode.VIP_CONFLICT, address, title, detail);
             }
         }
@@ -195,7 +196,7 @@ public final class HostFindings {
                     FindingCode.CLOCK_SKEW,
                     vrrp.spec().name(),
                     title,
-                    "Seen: " + vrrp.clock().get() + ".");
+                    "Signed VRRP advertisements show that " + vrrp.clock().get() + ".");
         }
     }
 
@@ -206,36 +207,37 @@ public final class HostFindings {
                 .filter(TrackerEffect::fault)
                 .flatMap(effect -> effect.tracker().detail().stream())
                 .collect(Collectors.joining("; "));
-        String title = status.node() + " can't hold " + summarize(vrrp.spec().addresses());
-        String detail = "The reason: " + cause + TextFormat.parenthesized(details) + ".";
+        String title = status.node() + " cannot own " + summarize(vrrp.spec().addresses());
+        String detail = "VRRP instance " + name + " is in the FAULT state: " + cause + TextFormat.parenthesized(details) + ".";
         add(FindingCode.INSTANCE_FAULT, name, title, detail);
     }
 
     private void addNatProblem(InstanceSpec spec, RefusedSender sender) {
-        String title = status.node() + " refuses the adverts for " + spec.name() + " from " + sender.host();
+        String title = status.node() + " is rejecting VRRP advertisements for " + spec.name() + " from " + sender.host();
         String detail =
-                "Most likely a NAT rule (SNAT or MASQUERADE) on the sender changes their source, so both hosts may hold "
+                "A NAT rule (SNAT or MASQUERADE) on the sender is probably rewriting their source address, so both hosts may own "
                         + summarize(spec.addresses()) + ".";
         String iptables = sender.host().family() == IpFamily.IPV6 ? "ip6tables" : "iptables";
         // The remedy disables connection tracking, because a new NAT rule would not apply to an already tracked flow.
         String remedy = "for chain in OUTPUT PREROUTING; do sudo " + iptables
-                + " -t raw -I $chain -p 112 -j CT --notrack; done   # on each host: exempts VRRP from NAT. Add it to your saved rules too";
+                + " -t raw -I $chain -p 112 -j CT --notrack; done   # on each host, to exempt VRRP from NAT; also add the rules to your saved firewall configuration";
         add(FindingCode.ADVERTISEMENTS_REWRITTEN, spec.name(), title, detail, remedy);
     }
 
     private void addRefusedAdverts(InstanceSpec spec, RefusedSender sender) {
-        String detail = describeRefusal(sender, spec.name()) + ", so it may hold the address too.";
+        String detail = describeRefusal(sender, spec.name()) + ", so both hosts may own the VIP.";
         String remedy;
         if (status.peers().enabled() && WRONG_KEY_REASONS.contains(sender.reason())) {
             remedy = "sudo holdfast join " + ownAddress() + "   # on " + sender.host()
-                    + ", if that host is yours; otherwise give that device another virtual router id";
+                    + ", to give it the same cluster token (in a container, set the same HOLDFAST_TOKEN);"
+                    + " if it is not one of your hosts, change its virtual router ID instead";
         } else {
-            remedy = "sudoedit " + status.configuration().file() + "   # use the same settings on both hosts";
+            remedy = "sudoedit " + status.configuration().file() + "   # use the same VRRP settings on both hosts, and then run sudo holdfast reload";
         }
         add(
                 FindingCode.ADVERTISEMENTS_REJECTED,
                 spec.name(),
-                "Another device's adverts for " + summarize(spec.addresses()) + " are refused",
+                status.node() + " is rejecting VRRP advertisements for " + summarize(spec.addresses()),
                 detail,
                 remedy);
     }
@@ -268,25 +270,25 @@ public final class HostFindings {
     private static String describeRefusal(RefusedSender sender, String instance) {
         String host = sender.host() + " ";
         return switch (sender.reason()) {
-            case AUTH_TYPE, AUTH_DATA -> host + "uses another password for " + instance;
-            case HMAC_MISSING -> host + "does not sign its adverts for " + instance;
-            case HMAC_BAD, HMAC_UNKNOWN_KEY, HMAC_MALFORMED -> host + "signs with another key for " + instance;
-            case HMAC_REPLAY -> host + "sends adverts of " + instance + " that were heard before";
-            case VERSION -> host + "uses another version of VRRP for " + instance;
-            case ADVERT_INTERVAL, ZERO_INTERVAL -> host + "has another advert interval for " + instance;
-            case UNKNOWN_PEER -> host + "is not among the unicast peers of " + instance;
-            case ADDRESS_LIST -> host + "has other virtual addresses for " + instance;
-            case FOREIGN_ROUTER -> host + "uses the virtual router id of " + instance + " for other addresses";
-            case DESTINATION -> host + "sends to another group, or by unicast, for " + instance;
-            case TTL -> host + "is heard through a router (its TTL is not 255) for " + instance;
-            case OWN_ADDRESS -> host + "is used by two hosts that send adverts for " + instance;
-            default -> host + "sends adverts for " + instance + " that can't be read";
+            case AUTH_TYPE, AUTH_DATA -> host + "uses a different password for " + instance;
+            case HMAC_MISSING -> host + "does not sign its advertisements for " + instance;
+            case HMAC_BAD, HMAC_UNKNOWN_KEY, HMAC_MALFORMED -> host + "uses a different cluster token or signing key for " + instance;
+            case HMAC_REPLAY -> host + "sends replayed advertisements for " + instance;
+            case VERSION -> host + "uses a different VRRP version for " + instance;
+            case ADVERT_INTERVAL, ZERO_INTERVAL -> host + "uses a different advertisement interval for " + instance;
+            case UNKNOWN_PEER -> host + "is not a unicast peer of " + instance;
+            case ADDRESS_LIST -> host + "advertises different VIPs for " + instance;
+            case FOREIGN_ROUTER -> host + "uses the virtual router ID of " + instance + " for other addresses";
+            case DESTINATION -> host + "uses different multicast or unicast settings for " + instance;
+            case TTL -> host + "sends its advertisements for " + instance + " through a router (their TTL is not 255)";
+            case OWN_ADDRESS -> host + "is the source address of two hosts that send advertisements for " + instance;
+            default -> host + "sends malformed advertisements for " + instance;
         };
     }
 
     private static String summarize(List<VipAddress> addresses) {
         if (addresses.isEmpty()) {
-            return "its addresses";
+            return "its VIPs";
         }
         return AddressGroup.summarize(
                 addresses.stream().map(vip -> vip.address().toString()).toList());
@@ -294,10 +296,10 @@ public final class HostFindings {
 
     private void checkConfiguration(AgentStatus.Configuration configuration) {
         if (configuration.reloadError().isPresent()) {
-            String title = "The configuration file on " + status.node() + " is wrong";
-            String detail = "It is not used, and the next start would fail. See "
+            String title = "The configuration file on " + status.node() + " was rejected";
+            String detail = "The agent is still using its previous configuration, but may fail to start after a restart. See "
                     + configuration.reloadError().get() + ".";
-            String remedy = "sudo holdfast reload   # says what is wrong; correct it, and run that again";
+            String remedy = "sudo holdfast reload   # on " + status.node() + "; correct the errors that it lists, and run it again";
             add(FindingCode.CONFIGURATION_REJECTED, configuration.file(), title, detail, remedy);
         }
         problems.addAll(configuration.container());
@@ -308,7 +310,7 @@ public final class HostFindings {
     private static String describeInPublic(ConfigWarning warning) {
         return "See " + warning.position().with(warning.key()) + " ("
                 + warning.reason().name().toLowerCase(Locale.ROOT).replace('_', ' ')
-                + "). There, sudo holdfast doctor says more.";
+                + "). For details, run sudo holdfast doctor on that host.";
     }
 
     /** Returns a finding for each configuration warning that counts as a problem, with the given detail. */
@@ -319,7 +321,7 @@ public final class HostFindings {
                 .map(warning -> new Finding(
                         codeFor(warning.reason()),
                         warning.position().toString(),
-                        "The configuration on " + host + " needs a change",
+                        "The configuration on " + host + " has a problem",
                         detail.apply(warning),
                         "sudoedit " + file + " && sudo holdfast reload"))
                 .toList();

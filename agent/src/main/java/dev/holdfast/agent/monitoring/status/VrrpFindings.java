@@ -34,15 +34,15 @@ import java.util.stream.Collectors;
 final class VrrpFindings {
     private static final int MAX_FINDINGS = 50;
 
-    /** A take-over briefly leaves two MASTERs or none, so a state counts as settled only after this time. */
+    /** A failover briefly leaves two MASTERs or none, so a state counts as settled only after this time. */
     private static final Duration SETTLE_TIME = Duration.ofSeconds(4);
 
     /** The settings, by display name, on which VRRP instances must agree in order to accept each other's adverts. */
     private static final List<Map.Entry<String, Function<InstanceReport.Config, Object>>> MUST_AGREE = List.of(
-            Map.entry("virtual router ids", InstanceReport.Config::vrid),
+            Map.entry("virtual router IDs", InstanceReport.Config::vrid),
             Map.entry("VRRP versions", InstanceReport.Config::version),
             Map.entry("transports", config -> config.transport().label()),
-            Map.entry("intervals (ms)", InstanceReport.Config::advertIntervalMillis));
+            Map.entry("advertisement intervals (ms)", InstanceReport.Config::advertIntervalMillis));
 
     private final List<Agent> agents;
     private final Presence presence;
@@ -100,8 +100,9 @@ final class VrrpFindings {
         List<Member> masters = group.membersIn(VrrpState.MASTER);
         List<Member> settled = masters.stream().filter(this::isSettled).toList();
         if (settled.size() > 1) {
-            String prefix = hostNames(settled) + (settled.size() == 2 ? " both hold " : " all hold ");
-            String explanation = "They don't hear each other" + describeMismatch(settled) + ".";
+            String prefix = hostNames(settled) + (settled.size() == 2 ? " both own " : " all own ");
+            String explanation = "Client connections may break, because the hosts do not receive or accept each other's VRRP advertisements"
+                    + describeMismatch(settled) + ".";
             add(FindingCode.TWO_MASTERS, prefix, group, explanation, Advice.remedy(FindingCode.TWO_MASTERS));
         }
     }
@@ -125,11 +126,11 @@ final class VrrpFindings {
         if (hasMaster || !settled || otherHostsUnknown) {
             return;
         }
-        String prefix = unreachableCount == 0 ? "No host holds " : "No host that responds holds ";
+        String prefix = unreachableCount == 0 ? "No host owns " : "No reachable host owns ";
         String remedy = agents.stream().anyMatch(Agent::isInMaintenance)
                 ? ClusterFindings.END_MAINTENANCE
                 : Advice.remedy(FindingCode.NO_MASTER);
-        add(FindingCode.NO_MASTER, prefix, group, "None of them is fit to take it.", remedy);
+        add(FindingCode.NO_MASTER, prefix, group, "Clients cannot reach the VIP, because no host is eligible to become MASTER.", remedy);
     }
 
     private void checkSuccessor(AddressGroup group) {
@@ -141,7 +142,7 @@ final class VrrpFindings {
         if (group.membersIn(VrrpState.MASTER).size() == 1 && agents.size() > 1 && !mayHaveSuccessor) {
             add(
                     FindingCode.NO_FAILOVER_TARGET,
-                    "Nobody would take over ",
+                    "No other host is ready to take over ",
                     group,
                     explainMissingSuccessor(group),
                     Advice.remedy(FindingCode.NO_FAILOVER_TARGET));
@@ -152,11 +153,11 @@ final class VrrpFindings {
         int membersBesidesMaster = group.members().size() - 1;
         long unavailable = membersBesidesMaster + unreachableCount;
         if (unavailable == 0) {
-            return "Only " + hostNames(group.membersIn(VrrpState.MASTER)) + " is configured for it.";
+            return "Only " + hostNames(group.membersIn(VrrpState.MASTER)) + " is configured for this VIP.";
         }
         String verb = unavailable == 1 ? "is" : "are";
-        String caveat = unreachableCount == 0 ? "" : ", unless keepalived runs there";
-        return unavailable + " of " + (unavailable + 1) + " hosts " + verb + " not available" + caveat + ".";
+        String caveat = unreachableCount == 0 ? "" : ", although an unreachable host that still runs keepalived could take over";
+        return unavailable + " of " + (unavailable + 1) + " hosts " + verb + " unavailable" + caveat + ".";
     }
 
     private boolean isSettled(Member member) {
@@ -170,7 +171,7 @@ final class VrrpFindings {
                             setting.getValue().apply(member.instance().config()).toString())
                     .toList();
             if (Set.copyOf(values).size() > 1) {
-                return ": their " + setting.getKey() + " differ, " + String.join(" and ", values);
+                return ": their " + setting.getKey() + " differ (" + String.join(" and ", values) + ")";
             }
         }
         return "";
@@ -183,8 +184,8 @@ final class VrrpFindings {
         String multicast =
                 hostNames(group.membersWhere(instance -> instance.config().transport() == TransportMode.MULTICAST));
         if (group.membersIn(VrrpState.MASTER).size() < 2 && !unicast.isEmpty() && !multicast.isEmpty()) {
-            String explanation = "They may not hear each other after a take-over: unicast on " + unicast
-                    + ", multicast on " + multicast + ".";
+            String explanation = "After a failover, they may not receive each other's advertisements: unicast is used on " + unicast
+                    + ", and multicast on " + multicast + ".";
             add(
                     FindingCode.CONFIGURATION,
                     "The hosts mix unicast and multicast for ",
@@ -204,13 +205,13 @@ final class VrrpFindings {
                     group.membersWhere(instance -> instance.config().priority() == priority);
             if (equal.size() > 1) {
                 String prefix = hostNames(equal) + " have the same priority for ";
-                String explanation = "It is " + priority + ", so their addresses decide which of them takes over.";
+                String explanation = "Each has priority " + priority + ", so the host with the higher IP address takes over first.";
                 add(
                         FindingCode.DUPLICATE_PRIORITY,
                         prefix,
                         group,
                         explanation,
-                        editCommand("priority, on one of them"));
+                        editCommand("give each host a distinct priority"));
             }
         }
     }
@@ -233,10 +234,13 @@ final class VrrpFindings {
                         second.instance().config().preempt())
                 .ifPresent(explanation -> add(
                         FindingCode.WEIGHT_TOO_SMALL,
-                        "A failed check can never move ",
+                        "A failed health check can never cause a failover of ",
                         group,
-                        "The reason: " + explanation + ".",
-                        editCommand("weight, on all hosts")));
+                        "The VIP would stay on " + first.host() + ", because " + explanation + ".",
+                        editCommand(
+                                second.instance().config().preempt()
+                                        ? "on all hosts, make the weight larger than the gap between the priorities, or remove the weight"
+                                        : "on all hosts, remove the weight, or set preempt = true and make the weight larger than the gap between the priorities")));
     }
 
     /**
@@ -258,7 +262,7 @@ final class VrrpFindings {
                 .status()
                 .map(local -> local.config().file())
                 .orElse(DefaultPaths.CONFIG_FILE.toString());
-        return "sudoedit " + file + "   # " + hint;
+        return "sudoedit " + file + "   # " + hint + ", and then run sudo holdfast reload";
     }
 
     private static String hostNames(List<Member> members) {

@@ -36,13 +36,14 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
     /** Returns the forecast of the first special case that applies, or else that of an ordinary election. */
     static AddressForecast of(AddressGroup group, SimulatedLoss loss, boolean losesQuorum) {
         if (group.addresses().stream().allMatch(loss::isOnLostNetwork)) {
-            return heldBy(group, List.of(), "no client can reach it, because its network is down.");
+            return heldBy(group, List.of(), "becomes unreachable, because its network is down.");
         }
         List<Member> eligible =
                 group.members().stream().filter(member -> canHold(member, loss)).toList();
         List<String> masters = findMastersWithoutElection(eligible, loss);
         if (masters.size() > 1) {
-            String outcome = String.join(" and ", masters) + " hold it at once, because they can't hear each other.";
+            String outcome = "is owned by " + String.join(" and ", masters)
+                    + " at the same time, because they cannot receive each other's advertisements.";
             return heldBy(group, masters, outcome);
         }
         Optional<String> externalMaster = findExternalMaster(group, loss);
@@ -70,8 +71,8 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
      * then become MASTER and heal the Swarm.
      */
     private static Optional<AddressForecast> predictRecoveryFromFault(AddressGroup group, SimulatedLoss loss) {
-        String when = " when Docker reports the lost quorum, because only Docker itself counts then.";
-        return findHostThatRecovers(group, loss).map(host -> heldBy(group, List.of(host), "moves to " + host + when));
+        String when = " once Docker reports the lost quorum, because without a leader the Swarm tracker only requires Docker to respond.";
+        return findHostThatRecovers(group, loss).map(host -> heldBy(group, List.of(host), "fails over to " + host + when));
     }
 
     private static AddressForecast predictElection(AddressGroup group, List<Member> eligible, SimulatedLoss loss) {
@@ -80,7 +81,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
             return failover(group, candidates, loss);
         }
         List<String> masters = findMastersWithoutElection(eligible, loss);
-        String outcome = masters.isEmpty() ? "no host can take it." : "stays on " + masters.getFirst() + ".";
+        String outcome = masters.isEmpty() ? "becomes unreachable, because no host can take it over." : "stays on " + masters.getFirst() + ".";
         return heldBy(group, masters, outcome);
     }
 
@@ -103,7 +104,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         long millis = masterDownMillis(next, priorityAfterLoss(next, loss), group);
         double secondsRoundedUp = Math.ceil(millis / 100.0) / 10;
         String text = String.format(
-                Locale.ROOT, "%s: moves to %s within %.1f s.", group.describe(), tiedHosts, secondsRoundedUp);
+                Locale.ROOT, "%s: fails over to %s within %.1f s.", group.describe(), tiedHosts, secondsRoundedUp);
         return new AddressForecast(group.addresses(), List.of(next.host()), millis, text);
     }
 

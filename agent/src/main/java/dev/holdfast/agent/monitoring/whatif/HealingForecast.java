@@ -28,7 +28,7 @@ public record HealingForecast(
             Verdict.NOTHING_TO_DO,
             Optional.of(Reason.NOT_MASTER),
             0,
-            "Nobody heals it: that starts from a host where Holdfast holds a virtual address.");
+            "Holdfast does not recover the quorum, because only a MASTER starts a recovery and no agent would own a VIP.");
 
     /** Sorts a host that heals first, and a host that merely defers to another MASTER last. */
     private static final Comparator<HealingForecast> MOST_RELEVANT_FIRST = Comparator.comparing(
@@ -65,7 +65,7 @@ public record HealingForecast(
                     forecast.afterSeconds(),
                     describe(host, forecast));
         }
-        String text = "It is up to " + host + ", which gives no forecast: " + reply.describeFailure() + ".";
+        String text = "The recovery depends on " + host + ", which did not provide a forecast: " + reply.describeFailure() + ".";
         return new HealingForecast(Optional.of(host), Verdict.UNKNOWN, Optional.empty(), 0, text);
     }
 
@@ -80,15 +80,15 @@ public record HealingForecast(
                 .orElse("");
         return switch (forecast.verdict()) {
             case FORCE ->
-                host + " heals it " + TextFormat.roughDuration(forecast.afterSeconds())
-                        + " after the loss, or as soon as Docker has noticed it." + delay
-                        + " Healing stops the service containers on " + host
+                host + " forces a new cluster " + TextFormat.roughDuration(forecast.afterSeconds())
+                        + " after the failure, or as soon as Docker detects the lost quorum if that takes longer." + delay
+                        + " The recovery stops the service containers on " + host
                         + forecast.restartObstacle()
-                                .map(obstacle -> ". You must then restart Docker there yourself: " + obstacle + ".")
-                                .orElse(", and restarts Docker there.");
-            case WOULD_FORCE -> host + " could heal it, but its policy is observe.";
-            case REFUSE, NOTHING_TO_DO -> host + " does not heal it: " + explanation;
-            case UNKNOWN -> host + " can't tell yet whether it heals it: " + explanation;
+                                .map(obstacle -> ". You must then restart Docker on that host yourself: " + obstacle + ".")
+                                .orElse(" and restarts Docker there.");
+            case WOULD_FORCE -> host + " could recover the quorum, but does not, because its policy is observe.";
+            case REFUSE, NOTHING_TO_DO -> host + " does not recover the quorum: " + explanation;
+            case UNKNOWN -> host + " cannot tell yet whether it would recover the quorum: " + explanation;
         };
     }
 

@@ -50,7 +50,7 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
             }
             if (surviving > 0) {
                 forecasts.add(create(
-                        service, Outcome.RUNS, "keeps running, with " + surviving + " of its " + tasks + " tasks."));
+                        service, Outcome.RUNS, "keeps running with " + surviving + " of its " + tasks + " tasks."));
             } else {
                 forecasts.add(rescheduler.reschedule(service));
             }
@@ -81,7 +81,7 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
 
         ServiceForecast reschedule(Placements.Service service) {
             if (service.spec().oneShot()) {
-                return create(service, Outcome.ENDS, "stops, and its restart policy does not start it again.");
+                return create(service, Outcome.ENDS, "stays down, because its restart policy does not start it again.");
             }
             Set<String> unmet = new TreeSet<>();
             List<Placements.Node> suitable = new ArrayList<>();
@@ -90,20 +90,20 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
             }
             if (suitable.isEmpty()) {
                 String requirements = unmet.isEmpty() ? "" : " It needs " + String.join("; ", unmet) + ".";
-                return create(service, Outcome.NO_PLACE, "stops and has no place to run." + requirements);
+                return create(service, Outcome.NO_PLACE, "stays down, because no remaining node can run it." + requirements);
             }
             if (!keepsQuorum && !healed) {
-                return create(service, Outcome.NO_LEADER, "stops until the Swarm has a leader again.");
+                return create(service, Outcome.NO_LEADER, "is down until the Swarm has a leader again.");
             }
             // Swarm itself moves a service away from its local volumes. Only a heal adds a constraint against that.
             boolean wouldLeaveData = service.spec().canMoveAwayFromData();
             if (healed && wouldLeaveData) {
-                return create(service, Outcome.WAITS, "stops and waits for its host, which has its data.");
+                return create(service, Outcome.WAITS, "is down until its host returns, because its data is on that host.");
             }
             placements = placements.withTask(service, suitable.getFirst());
             String dataLoss = wouldLeaveData ? " without its data" : "";
-            String when = keepsQuorum ? "" : " after healing";
-            return create(service, Outcome.MOVES, "stops, and starts on another node" + dataLoss + when + ".");
+            String when = keepsQuorum ? "" : " after the recovery";
+            return create(service, Outcome.MOVES, "restarts on another node" + dataLoss + when + ".");
         }
     }
 }

@@ -50,7 +50,7 @@ final class SimulatedLoss {
                         .distinct()
                         .collect(Collectors.joining(", "));
                 throw new IllegalArgumentException(
-                        "no host, witness or network is called '" + lostName + "'. These are known: " + accepted);
+                        "unknown host, witness or network '" + lostName + "'; expected one of: " + accepted);
             }
         }
         addAliases(aliasesOfEachHost);

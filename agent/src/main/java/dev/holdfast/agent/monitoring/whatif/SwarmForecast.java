@@ -28,7 +28,7 @@ public record SwarmForecast(boolean keepsQuorum, int managers, int left, String 
         int count = Math.max(reachable.size(), anySurvives ? 1 : 0);
         Quorum quorum = new Quorum(managers.size(), count);
         String numbers =
-                "Reachable managers: %d of %d; needed: %d.".formatted(count, managers.size(), quorum.requiredVotes());
+                "Reachable managers: %d of %d (quorum: %d).".formatted(count, managers.size(), quorum.requiredVotes());
         if (!quorum.hasMajority()) {
             return new SwarmForecast(false, managers.size(), count, "The Swarm loses its quorum. " + numbers);
         }

@@ -106,10 +106,10 @@ public record WhatIf(
         healing.ifPresent(forecast -> swarmLines.add(forecast.text()));
         List<String> serviceLines = services.map(WhatIf::describeServices).orElse(List.of());
         return "If you lose " + String.join(" and ", lost) + " now:\n"
-                + section("Addresses", addressLines)
+                + section("Virtual IPs", addressLines)
                 + section("Swarm", swarmLines)
                 + section("Services", serviceLines)
-                + section("Note", notes);
+                + section("Notes", notes);
     }
 
     private static List<String> describeServices(List<ServiceForecast> forecasts) {
@@ -134,31 +134,31 @@ public record WhatIf(
             String host = agent.name();
             boolean isFirstOfThatName = hosts.add(host);
             if (!isFirstOfThatName) {
-                notes.add("Several hosts are called " + host
-                        + ", so this forecast may be wrong. Give each its own holdfast.node.");
+                notes.add("Several hosts are named " + host
+                        + ", so this forecast may be wrong. Give each one a unique hostname or holdfast.node setting.");
             }
             if (!agent.isResponding() && !loss.isLost(host)) {
-                notes.add(host + " is not responding, so it does not count as a host that can take an address.");
+                notes.add(host + " is not responding, so this forecast assumes that it cannot take over a VIP.");
             }
             boolean isInSwarm =
                     agent.swarm().flatMap(swarm -> swarm.membership().nodeId()).isPresent();
             // Managers are listed only while some agent sees a leader.
             if (managers.isEmpty() && isInSwarm) {
-                notes.add("No agent sees a leader of the Swarm now. Ask a manager: holdfast status");
+                notes.add("The Swarm is not included, because no agent currently sees a leader. Run holdfast status on a manager to find out why.");
             }
             if (agent.instances().stream()
                     .flatMap(instance -> instance.trackers().stream())
                     .anyMatch(tracker -> tracker.kind() != TrackerKind.INTERFACE)) {
-                notes.add("This assumes that tracked scripts and checks keep their results.");
+                notes.add("This forecast assumes that the results of tracked scripts and health checks do not change.");
             }
         }
         if (managers.stream()
                 .flatMap(manager -> SwarmForecast.address(manager).stream())
                 .anyMatch(loss::isOnLostNetwork)) {
-            notes.add("Tasks on different nodes can't reach each other without the Swarm's network.");
+            notes.add("Tasks on different nodes cannot reach each other while the Swarm's network is down.");
         }
         if (!servicesKnown && !managers.isEmpty()) {
-            notes.add("This host can't list the services. To see what becomes of them, run this on a manager.");
+            notes.add("This host cannot list the services. To include them in the forecast, run this command on a manager.");
         }
         addNotesOnCurrentProblems(cluster, notes);
         return notes;
@@ -169,9 +169,9 @@ public record WhatIf(
             switch (finding.code()) {
                 case TWO_MASTERS, VIP_CONFLICT, ADVERTISEMENTS_REJECTED ->
                     notes.add(
-                            "Some hosts don't hear each other now, so this forecast may be wrong. See: holdfast status");
+                            "This forecast may be wrong, because a VIP is in conflict or VRRP advertisements are being rejected. Run holdfast status for details.");
                 case SERVICE_NOT_PINNED, RECOVERY_BLOCKED, CONTAINER_LIMITED ->
-                    notes.add(finding.text() + " To fix it: " + String.join("; ", finding.remedy()));
+                    notes.add(finding.text() + " Fix: " + String.join("; ", finding.remedy()));
                 default -> {}
             }
         });

@@ -53,7 +53,7 @@ class MessageComposerTest {
                         "data-at-risk",
                         lost + policyIsManual("c") + "\nc does not repair the Swarm. The reason: why." + switchOn
                                 + healNowOn("c")
-                                + "\nTo do: If the others stay away and you accept that risk, run sudo holdfast heal now   # on c"),
+                                + "\nTo do: Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "guarded",
                         "wait",
@@ -61,19 +61,19 @@ class MessageComposerTest {
                         lost
                                 + " Holdfast waits up to 20 s more for the other managers, and then repairs the Swarm."
                                 + switchOn
-                                + "\nTo do: If clients get errors and the lost hosts are really off, end the wait with sudo holdfast heal now   # on c"),
+                                + "\nTo do: If clients are getting errors and the missing managers are really down, skip the wait with sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "observe",
                         "wait",
                         "hold",
                         lost + " Holdfast will not repair it, because the policy is observe." + switchOn
-                                + "\nTo do: Turn healing on with sudo holdfast set policy guarded, or heal once with sudo holdfast heal now   # on c"),
+                                + "\nTo do: Enable automatic recovery with sudo holdfast set policy guarded, or recover once with sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "guarded",
                         "refuse",
                         "data-at-risk",
                         lost + "\nc does not repair the Swarm. The reason: why." + switchOn
-                                + "\nTo do: If the others stay away and you accept that risk, run sudo holdfast heal now   # on c"));
+                                + "\nTo do: Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run sudo holdfast heal now   # on c"));
     }
 
     @ParameterizedTest

@@ -226,7 +226,7 @@ class ClusterFindingsTest {
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .extracting(Finding::text)
                 .contains(
-                        "Nobody would take over 10.0.0.70 and 1 more. 2 of 3 hosts are not available, unless keepalived runs there.");
+                        "No other host is ready to take over 10.0.0.70 and 1 more. 2 of 3 hosts are not available, although an unreachable host that still runs keepalived could take over.");
         assertThat(ClusterStatusText.format(
                         Reports.cluster(cluster, NOW), /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC)))
                 .startsWith("2 of 3 hosts are down. Switch on b and c.")
@@ -238,8 +238,9 @@ class ClusterFindingsTest {
         ClusterReport cluster = Reports.cluster(cluster(master("a", 100), withRouterId(52, master("b", 90))), NOW);
 
         assertThat(cluster.problems().getFirst().text())
-                .isEqualTo("a and b both hold 10.0.0.70 and 1 more. They don't hear each other:"
-                        + " their virtual router ids differ, 51 and 52.");
+                .isEqualTo("a and b both own 10.0.0.70 and 1 more. Client connections may break, because the hosts do"
+                        + " not receive or accept each other's VRRP advertisements:"
+                        + " their virtual router IDs differ (51 and 52).");
     }
 
     @Test

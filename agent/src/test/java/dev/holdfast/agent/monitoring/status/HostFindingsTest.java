@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.Fixtures;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.notify.HookCounters;
@@ -17,6 +18,14 @@ import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
+import dev.holdfast.vrrp.engine.status.VipConflict;
+import dev.holdfast.vrrp.fsm.TransitionReason;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,7 +33,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the problems that an agent derives from its own status. VRRP problems are covered by the end-to-end
+ * Tests the problems that an agent derives from its own status. Most VRRP problems are covered by the end-to-end
  * tests.
  */
 class HostFindingsTest {
@@ -98,12 +107,61 @@ class HostFindingsTest {
         assertThat(findings(dockerDown.update(new Observation.MastershipChanged(true))))
                 .singleElement()
                 .asString()
-                .contains("Without track.swarm, the address stays there", "holdfast handover");
+                .contains("it keeps the VIP unless track.swarm is enabled", "holdfast handover");
         assertThat(findings(dockerDown))
                 .singleElement()
                 .asString()
-                .contains("Docker does not answer on a")
+                .contains("Docker is not responding on a")
                 .doesNotContain("handover");
+    }
+
+    @Test
+    void advisesOnTokenBeforeFirewallWhenHostsWithDifferentTokensBothOwnTheVip() {
+        var configuration =
+                new AgentStatus.Configuration("h.conf", /* warnings= */ List.of(), /* reloadError= */ Optional.empty());
+        var peers = new PeersStatus(true, "", 0, List.of(), Map.of(), Map.of("wrong-token", 8L), Map.of(), false);
+        var instance = new AgentStatus.Instance(masterThatRejects(RejectReason.HMAC_BAD), /* trackers= */ List.of());
+
+        List<Finding> findings = HostFindings.of(status(
+                configuration, /* failingHooks= */ List.of(), true, Optional.empty(), List.of(instance), peers));
+
+        assertThat(findings)
+                .extracting(Finding::code)
+                .containsExactly(FindingCode.ADVERTISEMENTS_REJECTED, FindingCode.VIP_CONFLICT);
+        assertThat(findings.getFirst().text())
+                .isEqualTo("VRRP advertisements for 10.0.0.70 are being rejected. 10.0.0.61 uses a different cluster"
+                        + " token or signing key for VI_1, so both hosts may own the VIP.");
+        assertThat(findings.getFirst().remedy())
+                .containsExactly("sudo holdfast join a   # on 10.0.0.61, to give it the same cluster token (in a"
+                        + " container, set the same HOLDFAST_TOKEN); if it is not one of your hosts, change its"
+                        + " virtual router ID instead");
+    }
+
+    /** Returns a MASTER that rejects the advertisements of a host that answers for its VIP too. */
+    private static InstanceStatus masterThatRejects(RejectReason reason) {
+        var spec = Fixtures.spec("VI_1", 51, 100);
+        return new InstanceStatus(
+                spec,
+                VrrpState.MASTER,
+                Instant.EPOCH,
+                TransitionReason.MASTER_DOWN,
+                /* effectivePriority= */ 100,
+                /* masterAddress= */ Optional.empty(),
+                /* masterPriority= */ 100,
+                spec.addresses(),
+                /* faults= */ List.of(),
+                /* advertsSent= */ 8,
+                /* advertsReceived= */ 0,
+                /* resignationsSent= */ 0,
+                /* resignationsReceived= */ 0,
+                Map.of(reason, 8L),
+                List.of(new RefusedSender(IpAddress.parse("10.0.0.61"), reason)),
+                List.of(new VipConflict(spec.addresses().getFirst().address(), "02:00:00:00:00:07", Instant.EPOCH)),
+                /* conflictsFound= */ 1,
+                /* clock= */ Optional.empty(),
+                /* rival= */ Optional.empty(),
+                /* lastSigner= */ Optional.empty(),
+                Map.of(VrrpState.MASTER, 1L));
     }
 
     private static List<Finding> findings(World world) {
@@ -123,18 +181,28 @@ class HostFindingsTest {
             List<HookCounters.Totals.Failing> failingHooks,
             boolean httpOpen,
             Optional<HealerStatus> swarm) {
+        return status(configuration, failingHooks, httpOpen, swarm, /* instances= */ List.of(), PeersStatus.OFF);
+    }
+
+    private static AgentStatus status(
+            AgentStatus.Configuration configuration,
+            List<HookCounters.Totals.Failing> failingHooks,
+            boolean httpOpen,
+            Optional<HealerStatus> swarm,
+            List<AgentStatus.Instance> instances,
+            PeersStatus peers) {
         return new AgentStatus(
                 "a",
                 "1",
                 configuration,
-                /* instances= */ List.of(),
+                instances,
                 new EngineStatus(/* groups= */ List.of(), /* startsAt= */ Optional.empty()),
                 /* strayRejects= */ Map.of(),
                 /* trackers= */ List.of(),
                 new HookCounters.Totals(
                         /* succeeded= */ Map.of(), /* failed= */ Map.of(), /* dropped= */ Map.of(), failingHooks),
                 swarm,
-                PeersStatus.OFF,
+                peers,
                 AlertStatus.OFF,
                 /* settings= */ List.of(),
                 new PlannedWork(/* inMaintenance= */ false, /* members= */ List.of(), /* absent= */ Set.of()),

@@ -121,12 +121,12 @@ class WhatIfTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             # lost         | virtual address         | keeps quorum | reason for healing or not healing
-            a              | moves to b within 3.7 s | true  | ''
-            10.0.1.1       | moves to b within 3.7 s | true  | ''
+            a              | fails over to b within 3.7 s | true  | ''
+            10.0.1.1       | fails over to b within 3.7 s | true  | ''
             B              | stays on a              | true  | ''
             gateway        | stays on a              | true  | ''
-            a b            | moves to c              | false | quorum-lost
-            a b 10.0.1.254 | moves to c              | false | witness-unreachable
+            a b            | fails over to c              | false | quorum-lost
+            a b 10.0.1.254 | fails over to c              | false | witness-unreachable
             a b c          | no host can take it     | false | not-master
             eth1           | stays on a              | false | witness-unreachable
             10.0.0.0/24    | its network is down     | true  | ''
@@ -151,8 +151,8 @@ class WhatIfTest {
                 .put("fault", true);
 
         assertThat(lose("a b").at("/healing/plan").asText()).isEqualTo("force");
-        assertThat(lose("a b").at("/addresses/0/text").asText()).contains("moves to c when Docker reports");
-        assertThat(lose("a").at("/addresses/0/text").asText()).contains("moves to b");
+        assertThat(lose("a b").at("/addresses/0/text").asText()).contains("fails over to c once Docker reports");
+        assertThat(lose("a").at("/addresses/0/text").asText()).contains("fails over to b");
 
         // With a second fault, c stays in FAULT, so no host is left to heal.
         instance.withArrayProperty("faults").add("script haproxy");
@@ -172,7 +172,7 @@ class WhatIfTest {
         // In order: web, pinned, free, big1, big2, big3. The nodes b and c have room for one big service each.
         assertThat(forecast.findValuesAsText("outcome"))
                 .containsExactly("runs", "no-place", "moves", "moves", "moves", "no-place");
-        assertThat(text(forecast)).contains("pinned stops and has no place to run. It needs Node.Labels.Disk == SSD.");
+        assertThat(text(forecast)).contains("pinned stays down, because no remaining node can run it. It needs Node.Labels.Disk == SSD.");
     }
 
     @Test
@@ -235,21 +235,21 @@ class WhatIfTest {
     @Test
     void warnsAboutDuplicateHostNames() {
         onAllHosts("", status -> status.put("node", "pi"));
-        assertThat(text(lose("10.0.0.1"))).contains("Several hosts are called pi");
+        assertThat(text(lose("10.0.0.1"))).contains("Several hosts are named pi");
     }
 
     @Test
     void keepsStatefulServiceWithItsHostOnlyAfterHeal() {
         addServiceOnA(spec("db", 1, /* localData= */ true, /* oneShot= */ false));
-        assertThat(text(lose("a b"))).contains("db stops and waits for its host");
+        assertThat(text(lose("a b"))).contains("db is down until its host returns");
         assertThat(text(lose("a"))).contains("another node without its data");
-        assertThat(text(lose("a b gateway"))).contains("db stops until the Swarm has a leader");
+        assertThat(text(lose("a b gateway"))).contains("db is down until the Swarm has a leader");
     }
 
     @Test
     void asksHealingHostForForecastWhenRunOnWorker() {
         assertThat(text(forecast(List.of("a", "b"), Optional.empty())))
-                .contains("c heals it 30 s after", "run this on a manager");
+                .contains("c forces a new cluster 30 s after", "run this command on a manager");
         assertThat(requestedLosses)
                 .containsExactly(new HypotheticalLoss(
                         Set.of("id-a", "id-b"),

@@ -286,7 +286,7 @@ public final class AddressPolicy {
             return Optional.empty();
         }
         return Optional.of(
-                new Verdict(Fitness.OUTDONE, "a heal has cut it off from the overlay networks", /* handOver= */ true));
+                new Verdict(Fitness.OUTDONE, "a forced recovery has isolated it from the overlay networks", /* handOver= */ true));
     }
 
     /**
@@ -306,7 +306,7 @@ public final class AddressPolicy {
                                         && !ports.hasBetterPortsThan(peer.getKey(), router, relevantPorts)
                                         && OverlayRanking.isBetterThanThisHost(peer.getKey(), world));
         return outdone
-                ? Optional.of(new Verdict(Fitness.OUTDONE, "its overlay packets are lost", /* handOver= */ true))
+                ? Optional.of(new Verdict(Fitness.OUTDONE, "its overlay network traffic is being dropped", /* handOver= */ true))
                 : Optional.empty();
     }
 
@@ -320,10 +320,10 @@ public final class AddressPolicy {
         return switch (state) {
             case READY -> "its container is ready";
             case STARTING -> "its container has not passed its health check yet";
-            case UNHEALTHY -> "its container fails its health check";
-            case STOPPING -> "its container is being stopped, or Docker does not answer";
+            case UNHEALTHY -> "its container is failing its health check";
+            case STOPPING -> "its container is stopping, or Docker is not responding";
             case MISBOUND -> "its container publishes its main port on another address";
-            case DOWN -> "no container serves the address here";
+            case DOWN -> "it runs no container for this VIP";
         };
     }
 
@@ -337,8 +337,8 @@ public final class AddressPolicy {
             return new Verdict(Fitness.OUTDONE, cause + portList, /* handOver= */ stillWorse);
         }
         if (portStatus.proven() || router.kind() == Kind.SERVICE) {
-            return new Verdict(Fitness.FIT, "it can serve", /* handOver= */ false);
+            return new Verdict(Fitness.FIT, "it is ready to serve clients", /* handOver= */ false);
         }
-        return new Verdict(Fitness.UNPROVEN, "its ports have not answered yet", /* handOver= */ false);
+        return new Verdict(Fitness.UNPROVEN, "its published ports have not responded yet", /* handOver= */ false);
     }
 }

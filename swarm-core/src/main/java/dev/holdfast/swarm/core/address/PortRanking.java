@@ -277,14 +277,14 @@ final class PortRanking {
     /** Returns why the ports count as failed on this host, to be followed by their numbers. */
     String describeFailure(Router router, List<Integer> ports) {
         if (isUpdatingHere(ports)) {
-            return "an update is replacing its task at ";
+            return "a service update is replacing its task on ";
         }
         Optional<PortOutcome> outcome =
                 router.hostAddress().map(address -> outcomes.get(new Endpoint(address, ports.getFirst())));
         return switch (outcome.orElse(PortOutcome.SILENT)) {
-            case PLACEHOLDER -> "Docker's firewall rules are gone for ";
-            case LOSSY, OPEN -> "many connections fail at ";
-            case REFUSED, SILENT -> "the other hosts get no answer at ";
+            case PLACEHOLDER -> "Docker's firewall rules are missing for ";
+            case LOSSY, OPEN -> "many connections are failing on ";
+            case REFUSED, SILENT -> "the other hosts cannot connect to it on ";
         };
     }
 

@@ -35,8 +35,8 @@ public sealed interface AdvertiseAddress {
         if (chosen.isEmpty()) {
             return new Unusable(
                     Reason.ADVERTISE_ADDRESS_UNKNOWN,
-                    "set swarm.advertise-address; the Swarm knows this node by "
-                            + nodeAddress.map(text -> "'" + text + "'").orElse("no address"));
+                    "set swarm.advertise-address; the node's address in the Swarm is "
+                            + nodeAddress.map(text -> "'" + text + "'").orElse("not set"));
         }
         InetAddress address = chosen.get();
         String text = address.getHostAddress();

@@ -27,7 +27,7 @@ public sealed interface ApiReply<T> {
     /** The request was not sent. */
     record NotSent<T>(String reason) implements ApiReply<T> {
         public NotSent() {
-            this("not asked");
+            this("the request was not sent");
         }
     }
 

@@ -25,7 +25,7 @@ public record Endpoint(String host, int port) {
 
     public Endpoint {
         if (!isValid(host, port)) {
-            throw new IllegalArgumentException("not an address: '" + host + "' port " + port);
+            throw new IllegalArgumentException("invalid address: '" + host + "' port " + port);
         }
     }
 

@@ -150,7 +150,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
             tasks.addAll(Collections.nCopies(taskCount, other));
         }
         if (!fits(service, tasks, node, Resources::memoryBytes) || !fits(service, tasks, node, Resources::nanoCpus)) {
-            return Optional.of("the memory and CPUs that it reserves");
+            return Optional.of("enough free memory and CPU for its reservations");
         }
         return service.spec().ports().stream()
                 .filter(port -> !port.ingress()

@@ -46,6 +46,6 @@ public record Quorum(int members, int votes) {
     }
 
     public String describe() {
-        return votes + " of " + members + " managers reached, quorum is " + requiredVotes();
+        return votes + " of " + members + " managers reachable, quorum is " + requiredVotes();
     }
 }

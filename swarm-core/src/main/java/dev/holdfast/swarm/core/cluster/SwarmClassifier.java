@@ -60,18 +60,18 @@ public final class SwarmClassifier {
             case ApiReply.Refused<SwarmInfo>(int status, String message) ->
                 dockerDown(
                         ConnectionFault.NOT_UNDERSTOOD,
-                        "Docker refused GET /info with " + status + ": " + message,
+                        "Docker rejected GET /info with HTTP " + status + ": " + message,
                         observedNanos);
             case ApiReply.NotSent<SwarmInfo> _ ->
-                dockerDown(ConnectionFault.NO_ANSWER, "Docker not asked", observedNanos);
+                dockerDown(ConnectionFault.NO_ANSWER, "Docker was not queried", observedNanos);
         };
     }
 
     private SwarmSnapshot classifyNode(ApiReply<List<SwarmNode>> nodes) {
         LocalNodeState state = isErrorStateStale() ? LocalNodeState.ACTIVE : reportedState;
         return switch (state) {
-            case INACTIVE -> snapshotWithError(SwarmState.INACTIVE, "Docker is in no swarm");
-            case LOCKED -> snapshotWithError(SwarmState.LOCKED, "the swarm is locked; it needs its unlock key");
+            case INACTIVE -> snapshotWithError(SwarmState.INACTIVE, "this node is not part of a Swarm");
+            case LOCKED -> snapshotWithError(SwarmState.LOCKED, "the Swarm is locked and needs its unlock key");
             case ACTIVE, PENDING, ERROR -> classifyMember(state, nodes);
             case UNKNOWN ->
                 snapshotWithError(SwarmState.ELECTING, "unknown node state '" + info.localNodeState() + "'");
@@ -80,13 +80,13 @@ public final class SwarmClassifier {
 
     private SwarmSnapshot classifyMember(LocalNodeState state, ApiReply<List<SwarmNode>> nodes) {
         if (info.nodeId().isEmpty() && state != LocalNodeState.PENDING) {
-            return snapshotWithError(SwarmState.BROKEN, "Docker says '" + state.label() + "' but has no node id");
+            return snapshotWithError(SwarmState.BROKEN, "Docker reports the state '" + state.label() + "' but no node ID");
         }
         if (info.controlAvailable()) {
             return classifyManager(state, nodes);
         }
         return switch (state) {
-            case ACTIVE -> snapshotWithError(SwarmState.WORKER, "a worker, or a manager that left raft");
+            case ACTIVE -> snapshotWithError(SwarmState.WORKER, "a worker, or a manager that has left Raft");
             case PENDING -> snapshotWithError(SwarmState.STARTING, "the node is joining");
             default -> snapshotWithError(SwarmState.BROKEN, "the node reports an error");
         };
@@ -108,10 +108,10 @@ public final class SwarmClassifier {
                     case NOT_RUNNING, PERMISSION_DENIED ->
                         dockerDown(fault, "Docker " + fault.label() + ": " + detail, observedNanos);
                     case NO_ANSWER, NOT_UNDERSTOOD, TOO_LARGE ->
-                        snapshot(SwarmState.ELECTING, "no certain answer from the control plane: " + detail);
+                        snapshot(SwarmState.ELECTING, "no definite response from Swarm's control plane: " + detail);
                 };
             case ApiReply.NotSent<List<SwarmNode>> _ ->
-                snapshotWithError(SwarmState.ELECTING, "no certain answer from the control plane");
+                snapshotWithError(SwarmState.ELECTING, "no definite response from Swarm's control plane");
         };
     }
 
@@ -141,7 +141,7 @@ public final class SwarmClassifier {
                 .filter(Manager::leader)
                 .map(Manager::displayName)
                 .findFirst()
-                .orElse("not named by Docker");
+                .orElse("not reported by Docker");
         String detail = managers.size() + (managers.size() == 1 ? " manager" : " managers") + ", leader " + leader;
         return snapshot(SwarmState.HAS_LEADER, detail, managers, nodes);
     }

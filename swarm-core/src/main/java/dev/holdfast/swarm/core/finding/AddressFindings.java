@@ -77,19 +77,20 @@ public final class AddressFindings {
                     new Finding(
                             FindingCode.HEALTH_CHECK_FAILS,
                             address,
-                            "The health check of " + status.service().orElse("its service") + " fails on every host",
-                            address + " stays on a host where it runs, but clients may get no answer.",
+                            "The health check of " + status.service().orElse("the service at " + address) + " is failing on every host",
+                            "VIP " + address + " stays on a host with an unhealthy container, so clients may get errors.",
                             List.of(
-                                    "docker inspect --format '{{json .State.Health}}' $(docker ps -qf health=unhealthy)   # there; shows why it fails")));
+                                    "sudo docker inspect --format '{{json .State.Health}}' $(sudo docker ps -qf health=unhealthy)   # on a host that runs the service, to see why the check fails")));
         } else if (noContainerCanServe && !agentJustStarted) {
             findings.add(new Finding(
                     FindingCode.VIP_NOT_SERVED,
                     address,
-                    "No container is ready for " + address,
+                    "No container is ready to serve VIP " + address,
+                    "Clients cannot reach the service at that address.",
                     List.of(
-                            "docker ps -a --filter label=holdfast.address=" + address
-                                    + "   # one must run and be healthy",
-                            "sudo holdfast address remove " + address + "   # if it is no longer needed")));
+                            "sudo docker ps -a --filter label=holdfast.address   # on each host; start or repair the container for "
+                                    + address,
+                            "sudo holdfast address remove " + address + "   # only if you no longer need this VIP")));
         }
         return findings.build();
     }
@@ -109,9 +110,9 @@ public final class AddressFindings {
         return Optional.of(new Finding(
                 FindingCode.VIP_CLAIMED_TWICE,
                 address,
-                String.join(" and ", services) + " claim " + address + " but publish different ports",
-                "Clients reach only those on the host that holds it.",
-                List.of("Publish the same ports, or give each service its own address.")));
+                String.join(" and ", services) + " claim VIP " + address + " but publish different ports",
+                "Clients can reach only the services that run on the host that owns the VIP.",
+                List.of("Publish the same ports on all of these services, or give each one its own VIP in its holdfast.address label.")));
     }
 
     /** Checks this host's VRRP instance for one address: whether it can run, and whether its container answers. */
@@ -122,10 +123,14 @@ public final class AddressFindings {
             return Stream.of(new Finding(
                     FindingCode.VIP_UNUSABLE,
                     router.address(),
-                    router.address() + " can't follow a label on " + host,
-                    "Another instance has the address or its router id, or none has its IP version.",
+                    "Service VIP " + router.address() + " cannot fail over to " + host,
+                    "Either the configuration of " + host
+                            + " has no VRRP instance of the same IP version, or another instance uses the VIP's virtual router ID.",
                     List.of(
-                            "sudo holdfast address remove " + router.address(),
+                            "If " + host
+                                    + " has no instance of that IP version, add one to its configuration file and run sudo holdfast reload. Otherwise, choose a new ID:",
+                            "sudo holdfast address remove " + router.address()
+                                    + "   # the VIP is unreachable until you run the next command",
                             "sudo holdfast address allow " + router.address() + "   # on " + host)));
         }
         AddressTracking.Assessment assessment = local.assessments().get(router.address());
@@ -137,11 +142,12 @@ public final class AddressFindings {
         return Stream.of(new Finding(
                 FindingCode.PORTS_UNREACHABLE,
                 host,
-                host + " leaves " + router.address() + " to another host",
-                "The reason: " + assessment.explanation() + ".",
+                host + " cannot serve VIP " + router.address(),
+                host + " leaves the VIP to other hosts, because " + assessment.explanation() + ".",
                 List.of(
-                        "docker ps   # on " + host + ": does the task run?",
-                        "sysctl net.ipv4.ip_forward   # must be 1; also check the firewall")));
+                        "sudo docker ps --filter label=holdfast.address   # on " + host
+                                + "; check that the container is running, and read its log",
+                        "sysctl net.ipv4.ip_forward   # must be 1; also check that the firewall allows the port from the other hosts")));
     }
 
     private static boolean hasLastingPortFailure(AddressTracking.PortStatus ports, World world) {
@@ -159,9 +165,9 @@ public final class AddressFindings {
             return claimedAddresses.map(address -> new Finding(
                     FindingCode.VIP_LABEL_MISPLACED,
                     name,
-                    name + " does not get " + address,
-                    "Its label holdfast.address comes from its image.",
-                    List.of("Build the image without that label. If it should get the address, label the container.")));
+                    name + " cannot claim VIP " + address,
+                    "Its holdfast.address label is inherited from its image, so Holdfast ignores the label.",
+                    List.of("Rebuild the image without the label. If the container should have the VIP, set the label on the container instead.")));
         }
         return Stream.concat(
                 checkLabel(name, container.label(), allowed),
@@ -178,16 +184,17 @@ public final class AddressFindings {
         }
         String port = missingPort.map(String::valueOf).orElse("PORT");
         String problem = missingPort.isPresent() ? "Port " + port + " is not" : "No port is";
-        String remedy = "Under ports, write { target: TARGET, published: " + port + ", mode: host }";
+        String remedy = "Publish the port in host mode and redeploy: { target: TARGET_PORT, published: " + port + ", mode: host }";
         boolean isStandaloneContainer = container.taskId().isEmpty();
         if (isStandaloneContainer) {
-            remedy = "Under ports, write \"" + port + ":TARGET\" with no address in front, or with " + address;
+            remedy = "Recreate the container with the port mapping \"" + port + ":TARGET_PORT\", bound to all addresses or to "
+                    + address + ".";
         }
         return Optional.of(new Finding(
                 FindingCode.VIP_PORT_NOT_PUBLISHED,
                 container.service(),
-                "Clients can't reach " + container.service() + " on " + host + " at " + address,
-                problem + " published there.",
+                "Clients cannot reach " + container.service() + " on " + host + " at VIP " + address,
+                problem + " published at the VIP.",
                 List.of(remedy)));
     }
 
@@ -202,14 +209,16 @@ public final class AddressFindings {
             return new Finding(
                     FindingCode.VIP_NOT_ALLOWED,
                     service,
-                    "The label holdfast.address of " + service + " is not an IP address",
-                    List.of("Write it without a prefix length or a port, as in holdfast.address: 192.168.1.53"));
+                    "The holdfast.address label of " + service + " is not an IP address",
+                    "Holdfast ignores the label, so the service has no VIP.",
+                    List.of("Redeploy with a plain IP address in the label, without a prefix length or port, as in holdfast.address: 192.168.1.53"));
         }
         return new Finding(
                 FindingCode.VIP_NOT_ALLOWED,
                 service,
-                service + " claims " + address + ", which is not allowed",
-                List.of("sudo holdfast address allow " + address + "   # if it is free; otherwise change the label"));
+                service + " claims VIP " + address + ", which has not been allowed",
+                "Holdfast ignores the claim, so clients cannot reach the service at that address.",
+                List.of("sudo holdfast address allow " + address + "   # if no other device uses this address; otherwise correct the label"));
     }
 
     private static Stream<Finding> checkService(SwarmService service, Set<String> allowed) {
@@ -222,13 +231,13 @@ public final class AddressFindings {
             return Stream.of(new Finding(
                     FindingCode.VIP_LABEL_MISPLACED,
                     name,
-                    name + " has holdfast.address under deploy.labels",
-                    "Workers can't see it there.",
-                    List.of("Move it to labels, beside image. With docker service create, use --container-label.")));
+                    name + " has its holdfast.address label under deploy.labels",
+                    "Holdfast reads the label only from containers, so the service has no VIP.",
+                    List.of("Move the label to labels, at the same level as image, and redeploy. With docker service create, use --container-label.")));
         }
         List<String> ingressPortRemedies = service.ports().stream()
                 .filter(SwarmService.PublishedPort::ingress)
-                .map(port -> "Under ports, write { target: PORT, published: " + port.port() + ", protocol: "
+                .map(port -> "Publish the port in host mode and redeploy: { target: TARGET_PORT, published: " + port.port() + ", protocol: "
                         + port.protocol() + ", mode: host }")
                 .limit(AddressReport.MAX_PORTS)
                 .toList();
@@ -239,7 +248,8 @@ public final class AddressFindings {
         Finding hidesClients = new Finding(
                 FindingCode.CLIENT_IP_HIDDEN,
                 name,
-                name + " has its own address, but an ingress port hides its clients' addresses",
+                name + " cannot see the IP addresses of its clients",
+                "It has its own VIP, but publishes a port through the ingress routing mesh, which rewrites source addresses.",
                 ingressPortRemedies);
         return Stream.concat(labelFindings, Stream.of(hidesClients));
     }

@@ -5,101 +5,164 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the operator should do, for each {@link FindingCode} and for each {@link Reason} not to force. Alerts and findings from other
- * hosts use these remedies. They are constants because operators paste remedies into a shell, so a remedy must
- * never contain a command that another host supplied.
+ * The recommended action for each {@link FindingCode}, and for each {@link Reason} that blocks a repair. Notifications
+ * and findings from other hosts use these remedies. They are fixed texts because operators paste remedies into a shell,
+ * so a remedy must never contain a command that another host supplied. They summarize {@code docs/runbooks.md}.
  */
 public final class Advice {
+    private static final String HEAL_NOW = "sudo holdfast heal now";
+
     private Advice() {}
 
-    /** Returns the generic remedy, followed by a pointer to the host whose status shows the exact commands. */
+    /** Returns the generic remedy, followed by a pointer to the reporting host, whose status has the exact commands. */
     public static String remedy(FindingCode code, String host) {
-        return remedy(code) + " Details: holdfast status on " + host + ".";
+        return remedyOn(code, host) + " For details, run holdfast status on " + host + ".";
     }
 
-    /** Returns the generic remedy for findings with the given code. */
+    /** Returns the generic remedy for findings with the given code, without naming a host. */
     public static String remedy(FindingCode code) {
+        return remedyOn(code, "the affected host");
+    }
+
+    /**
+     * Returns the generic remedy for a finding that {@code host} has reported. The remedy names that host only for
+     * problems that a host reports about itself.
+     */
+    public static String remedyOn(FindingCode code, String host) {
         return switch (code) {
-            case TWO_MASTERS -> "Allow IP protocol 112 between the hosts, and give them the same VRRP settings.";
+            case TWO_MASTERS ->
+                "Give all hosts the same cluster token and VRRP settings, and allow IP protocol 112 between them. To test the firewalls, run sudo holdfast doctor on each MASTER.";
             case VIP_CONFLICT ->
-                "Take the address off that device. If it is one of your hosts, allow IP protocol 112 between them.";
+                "Look for that MAC address in the output of ip -brief link on your hosts. If it belongs to one of them, give both hosts the same cluster token and VRRP settings, and allow IP protocol 112 between them. Otherwise, give the other device a different IP address.";
             case ADVERTISEMENTS_REJECTED ->
-                "Give the sender the same settings and token, or another virtual router id if it is not your host.";
-            case ADVERTISEMENTS_REWRITTEN -> "Exempt IP protocol 112 from NAT on each host.";
+                "Give the sender the same cluster token and VRRP settings. If it is not one of your hosts, change its virtual router ID instead.";
+            case ADVERTISEMENTS_REWRITTEN -> "Exempt IP protocol 112 from connection tracking and NAT on each host.";
             case ADVERTISEMENTS_UNSIGNED ->
-                "sudo holdfast sign   # on one host, once no keepalived is left and all hosts have the token.";
-            case NO_MASTER -> "Repair the failing check or interface on at least one host.";
-            case NO_FAILOVER_TARGET -> "Bring a second host into service for this address.";
-            case INSTANCE_FAULT -> "Repair that check or interface. The host then takes part again by itself.";
-            case CLOCK_SKEW -> "sudo timedatectl set-ntp true   # on all hosts.";
-            case CONFIGURATION, CONFIGURATION_REJECTED -> "Correct the configuration file, and reload it.";
-            case CONTAINER_MISCONFIGURED, CONTAINER_LIMITED -> "Start that container anew, with the flags of the README.";
+                "Once keepalived is disabled everywhere and all hosts have joined the cluster, run sudo holdfast sign on any host.";
+            case NO_MASTER ->
+                "Run holdfast status HOST to see why each host is ineligible, and repair the failing health check or interface on at least one of them.";
+            case NO_FAILOVER_TARGET ->
+                "Bring back a host that is unreachable or in the FAULT state, or configure the VIP on a second host.";
+            case INSTANCE_FAULT ->
+                "Repair the failing health check or interface on " + host
+                        + ". The instance then leaves the FAULT state automatically.";
+            case CLOCK_SKEW -> "Run sudo timedatectl set-ntp true on all hosts.";
+            case CONFIGURATION ->
+                "Run sudo holdfast doctor on " + host
+                        + ", correct the setting that it reports, and run sudo holdfast reload.";
+            case CONFIGURATION_REJECTED ->
+                "Run sudo holdfast check on " + host
+                        + ", correct the errors, and run sudo holdfast reload. Do not restart the agent until the reload succeeds.";
+            case CONTAINER_MISCONFIGURED, CONTAINER_LIMITED ->
+                "Recreate the Holdfast container on " + host + " with the missing docker run option.";
             case HOOK_FAILED ->
-                "journalctl -u holdfast | grep hook   # on that host; then correct or remove the script.";
-            case SCRIPT_FORCES_SWARM, SCRIPT_USES_KEEPALIVED -> "Correct or remove that script.";
+                "Run sudo journalctl -u holdfast | grep hook on " + host
+                        + " to see the error, and correct the script. This warning clears when the hook next succeeds, when you remove the hook and reload, or when the agent restarts.";
+            case SCRIPT_FORCES_SWARM, SCRIPT_NOT_RUN ->
+                "Run sudo holdfast check on " + host
+                        + " to find the command that forces a new cluster, remove it from the script, and run sudo holdfast reload.";
+            case SCRIPT_USES_KEEPALIVED ->
+                "Run sudo holdfast check on " + host
+                        + " to find the references to keepalived, replace them, and run sudo holdfast reload.";
             case ALERTS_FAILING ->
-                "Check that the receiver runs and that its setting is right. Then try it with sudo holdfast alerts test.";
+                "Check that the receiver is running and that the alert URL or command is correct, and then run sudo holdfast alerts test on "
+                        + host + ".";
             case ALERTS_MISSING ->
-                "Give all hosts a URL with sudo holdfast set alerts URL, or copy alerts.command into the file of each.";
+                "Run sudo holdfast set alerts URL to set one receiver for all hosts, or copy alerts.command into each host's configuration file.";
             case HOST_NOT_JOINED ->
-                "Install Holdfast there and let it join. If it is gone for good, remove it from the Swarm and from the configuration.";
+                "Install Holdfast on that host, open TCP port 9652, and run sudo holdfast join ADDRESS there. If the host no longer exists, remove it from the Swarm and from the configuration.";
             case HTTP_BIND_FAILED ->
-                "sudo ss -ltnp   # on that host; free the port of http.listen, usually 9651, or choose another.";
-            case HOST_SLOW -> "Find out what keeps that host busy, for example with top.";
-            case SWARM_NO_LEADER -> "Start the managers that are down, or repair the network between them.";
+                "Run sudo ss -ltnp on " + host
+                        + " to see which program is using the port (9651 by default). Stop that program, or change http.listen and run sudo holdfast reload.";
+            case HOST_SLOW -> "Run top and sudo docker stats on the slow host, and limit the workload that overloads it.";
+            case SWARM_NO_LEADER ->
+                "Start the managers that are down, or repair the network between them (TCP port 2377).";
             case TWO_LEADERS ->
-                "Change nothing in the Swarm. If it stays split, make the smaller half leave and join the other.";
-            case NO_FAULT_TOLERANCE -> "Add a manager with docker node promote, or bring back one that is missing.";
-            case SPLIT_BRAIN_RISK -> "Repair the network before you change anything in the Swarm.";
-            case CHANGES_DISCARDED -> "Deploy those changes again, then dismiss this notice.";
-            case FORCED_DESPITE_QUORUM, FORCED_EXTERNALLY -> "Check that your latest changes to the Swarm are still there.";
-            case DOCKER_DOWN -> "Start Docker on that host.";
-            case SWARM_NODE_UNHEALTHY -> "Repair that host's Swarm node, or make it join again.";
-            case NODE_DOWN -> "Start that host and its Docker, and check that it reaches the managers on port 2377.";
+                "Do not deploy or change anything yet. Compare the output of sudo docker node ls and sudo docker service ls on both leaders. If both keep leading, choose the side to keep, and rejoin the other side's hosts to it.";
+            case NO_FAULT_TOLERANCE ->
+                "Bring back any manager that sudo docker node ls lists as Unreachable, and run three or five managers. If a manager is permanently lost, demote it before you promote a worker.";
+            case SPLIT_BRAIN_RISK -> "Repair the network before you deploy or change anything in the Swarm.";
+            case CHANGES_DISCARDED ->
+                "Run sudo holdfast dropped on " + host + " to list the discarded changes, and redeploy them.";
+            case FORCED_DESPITE_QUORUM ->
+                "Check that your latest changes to the Swarm are still there, and redeploy any that are missing. Only then clear this warning with sudo holdfast dropped --dismiss, which deletes the saved specs.";
+            case FORCED_EXTERNALLY ->
+                "Run sudo docker service ls to check that your latest changes are still there. If a script forced the new cluster, remove that command from it.";
+            case DOCKER_DOWN ->
+                "Run sudo systemctl start docker on " + host
+                        + ". If that does not help, look for the cause with sudo journalctl -u docker.";
+            case SWARM_NODE_UNHEALTHY ->
+                "Follow the repair steps in the status of " + host + ", which depend on the state of the other managers.";
+            case NODE_DOWN ->
+                "Power on the node's host, start Docker, and check that it can reach the managers on TCP port 2377.";
             case DUPLICATE_NAME ->
-                "On the copy, stop Holdfast, change the host name and delete /var/lib/holdfast. Then let it join with --force.";
-            case NODE_NOT_REMOVED -> "Demote and remove that node on a manager.";
+                "On the cloned host only, stop Holdfast, change the hostname, delete /var/lib/holdfast, and run sudo holdfast join ADDRESS --force.";
+            case NODE_NOT_REMOVED ->
+                "On a manager, run sudo docker node demote NODE and then sudo docker node rm --force NODE.";
             case OVERLAY_BROKEN ->
-                "If that host is up, allow ports 7946 (TCP and UDP) and 4789 (UDP) between the hosts. If they are open, restart Docker on that host.";
-            case DOCKER_RULES_MISSING -> "Restart Docker on that host.";
+                "If the node is up, allow TCP and UDP port 7946 and UDP port 4789 between the hosts. If they are already open and no repair is in progress, restart Docker on the node, which stops its containers.";
+            case DOCKER_RULES_MISSING ->
+                "Run sudo systemctl restart docker on the affected host to recreate the rules. This restarts its containers.";
             case OVERLAY_PACKETS_LOST ->
-                "Run sudo holdfast doctor on that host: it prints the command that lets them pass.";
-            case SUBNET_OVERLAP -> "Make that network anew, with another subnet.";
-            case SERVICE_DEGRADED -> "Find out what keeps its tasks from running.";
+                "Run sudo holdfast doctor on the affected host to see which packets are dropped and how to allow them.";
+            case SUBNET_OVERLAP -> "Recreate the Docker network with an unused subnet.";
+            case SERVICE_DEGRADED ->
+                "Run sudo docker service ps --no-trunc SERVICE on a manager to see why its tasks are not running.";
             case SERVICE_UNREACHABLE, PORTS_UNREACHABLE ->
-                "Check that the service listens on its port, and that no firewall blocks it.";
-            case PORT_UNUSED -> "If that is intended, remove the port with docker service update --publish-rm.";
-            case TEMPORARY_PIN -> "Nothing: this ends by itself.";
+                "Check that the service is listening on its target port, that IP forwarding is enabled, and that no firewall blocks the published port.";
+            case PORT_UNUSED ->
+                "If the port is not needed, remove it with sudo docker service update --publish-rm TARGET_PORT SERVICE.";
+            case TEMPORARY_PIN -> "No action is needed. Holdfast removes the pin when the repair is complete.";
             case NODE_RETURN_UNPROTECTED ->
-                "Pause that node before it returns, and make it active once its old tasks have ended.";
+                "Before the node returns, run sudo docker node update --availability pause NODE. Activate it again once its old tasks have stopped.";
             case VOLUME_SHARED ->
-                "Check that service's log and its latest writes. If they are damaged, restore a backup.";
-            case DATA_HOST_UNAVAILABLE -> "Switch on the host that has the data.";
+                "Check the service's log and verify its most recent writes. If the data is damaged, restore a backup.";
+            case DATA_HOST_UNAVAILABLE ->
+                "Bring back the host that has the service's data, and the service starts automatically.";
             case SERVICE_NOT_PINNED ->
-                "Run sudo holdfast pin --all on a manager, and decide about those that it leaves out.";
-            case PIN_NOT_IN_STACK_FILE -> "Add the lines that sudo holdfast pin prints on a manager, and deploy.";
-            case DATA_LEFT_BEHIND -> "Tie the service to the host that has its data, with a placement constraint.";
-            case PORT_NOT_AT_VIP -> "Make the service global, or give it an address of its own.";
-            case VIP_NOT_SERVED -> "Start a healthy container with that address in its holdfast.address label.";
-            case HEALTH_CHECK_FAILS -> "Repair the service, or its health check if the service works.";
-            case VIP_PORT_NOT_PUBLISHED -> "Publish the container's ports on all addresses, and deploy again.";
-            case VIP_NOT_ALLOWED -> "Allow the address, or correct the label.";
-            case VIP_LABEL_MISPLACED, VIP_CLAIMED_TWICE ->
-                "Correct the label holdfast.address, and deploy again.";
-            case CLIENT_IP_HIDDEN -> "Publish its ports with mode: host.";
-            case REPAIR_BLOCKED, RECOVERY_BLOCKED -> "Remove that obstacle. Holdfast then goes on by itself.";
-            case RESTART_PENDING -> "Not urgent: restart Docker on that host once all managers are back.";
-            case VIP_UNUSABLE -> "Remove the address, and allow it again on that host.";
-            case SCRIPT_NOT_RUN -> "Remove the force from that hook: Holdfast repairs the Swarm itself.";
-            case AGENT_INCOMPATIBLE -> "Install the same version of Holdfast on all hosts.";
-            case NO_TOKEN -> "Create a token on one host, and let the others join.";
+                "Run sudo holdfast pin --all on a manager, add the printed constraints to your stack files, and review the services that it skips.";
+            case PIN_NOT_IN_STACK_FILE ->
+                "Run sudo holdfast pin on a manager, add the printed constraints to your stack file, and redeploy.";
+            case DATA_LEFT_BEHIND ->
+                "Decide which copy of the data to keep, and pin the service to that host with a placement constraint.";
+            case PORT_NOT_AT_VIP ->
+                "To make the port reachable at a VIP, deploy the service in global mode, or give it a service VIP with the holdfast.address label. If clients use the host's own IP address instead, pin the service to that host to clear this warning.";
+            case VIP_NOT_SERVED ->
+                "Start or repair the service that has this VIP in its holdfast.address label. If you have retired the service, run sudo holdfast address remove ADDRESS.";
+            case HEALTH_CHECK_FAILS ->
+                "Run sudo docker inspect CONTAINER to see the output of the health check. Repair the service, or correct the check if the service works.";
+            case VIP_PORT_NOT_PUBLISHED -> "Publish the container's ports on all addresses, and redeploy it.";
+            case VIP_NOT_ALLOWED ->
+                "Run sudo holdfast address allow ADDRESS if no other device uses the address, or correct the holdfast.address label.";
+            case VIP_LABEL_MISPLACED ->
+                "Set the holdfast.address label on the containers instead of on the service or the image, and redeploy.";
+            case VIP_CLAIMED_TWICE -> "Publish the same ports on all of the services, or give each one its own VIP.";
+            case CLIENT_IP_HIDDEN -> "Publish the service's ports with mode: host, and redeploy it.";
+            case REPAIR_BLOCKED ->
+                "Fix the cause described above, and Holdfast continues the repair automatically. To see its log, run sudo journalctl -u holdfast on "
+                        + host + ".";
+            case RECOVERY_BLOCKED ->
+                "Fix the cause described above before the Swarm needs a recovery. This warning then clears automatically.";
+            case RESTART_PENDING ->
+                "Once all managers are back, pin your stateful services and run sudo systemctl restart docker on "
+                        + host + ". This stops its containers.";
+            case VIP_UNUSABLE ->
+                "If " + host
+                        + " has no VRRP instance of the VIP's IP version, add one. Otherwise, remove the VIP and allow it again on that host, so that it gets a free virtual router ID.";
+            case AGENT_INCOMPATIBLE -> "Install the same version of Holdfast on all hosts, one host at a time.";
+            case NO_TOKEN ->
+                "Run sudo holdfast token on one host, and then sudo holdfast join ADDRESS on each of the others.";
             case CHECK_FAILED ->
-                "This is a bug in Holdfast. Please report it, with the output of journalctl -u holdfast.";
-            default -> "Correct this on the host that reports it.";
+                "This is a bug in Holdfast. Please report it, and include the output of sudo journalctl -u holdfast from "
+                        + host + ".";
+            default -> "Run sudo holdfast doctor on " + host + ", and follow its advice.";
         };
     }
 
-    /** Returns the steps for a message. A procedure gets general advice, because its commands may be stale and harmful when they are read. */
+    /**
+     * Returns the steps to put in a notification. A procedure with several steps is replaced with the generic remedy,
+     * because its commands may be outdated, and even harmful, by the time that someone reads them.
+     */
     public static List<String> forMessage(Finding finding, String sender) {
         boolean isProcedure = finding.remedy().size() > 1
                 && finding.code() != FindingCode.HOST_UNREACHABLE
@@ -107,9 +170,11 @@ public final class Advice {
         return isProcedure ? List.of(remedy(finding.code(), finding.host().orElse(sender))) : finding.remedy();
     }
 
-    /** Returns what to do on a host that waits or refuses to force, or empty if that ends by itself or has a finding. */
+    /**
+     * Returns what to do on a host that delays or refuses a forced recovery. Returns empty if the reason clears by
+     * itself or has a finding of its own.
+     */
     public static Optional<String> remedy(Reason reason) {
-        String healNow = "sudo holdfast heal now";
         return Optional.ofNullable(
                 switch (reason) {
                     case SERVICES_STILL_RUNNING,
@@ -119,36 +184,65 @@ public final class Advice {
                             RETURN_GRACE,
                             MANAGER_RECENTLY_LOST,
                             COOLDOWN ->
-                        "If clients get errors and the lost hosts are really off, end the wait with " + healNow;
+                        "If clients are getting errors and the missing managers are really down, skip the wait with "
+                                + HEAL_NOW;
                     case POLICY_OBSERVE ->
-                        "Turn healing on with sudo holdfast set policy guarded, or heal once with " + healNow;
+                        "Enable automatic recovery with sudo holdfast set policy guarded, or recover once with "
+                                + HEAL_NOW;
                     case POLICY_MANUAL ->
                         "If the missing managers are really down, and not just cut off by a network partition, run "
-                                + healNow;
+                                + HEAL_NOW;
                     case DATA_AT_RISK, DATA_UNKNOWN ->
-                        "If the others stay away and you accept that risk, run " + healNow;
+                        "Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run "
+                                + HEAL_NOW;
                     case QUORUM_STILL_POSSIBLE, OTHERS_MAY_HAVE_QUORUM ->
-                        "If no leader appears, stop Docker on the managers that hang (systemctl stop docker.socket docker). They then count as lost.";
+                        "If no leader is elected, run sudo systemctl stop docker.socket docker on the managers that are stuck, so that Holdfast counts them as down.";
                     case AGENT_NOT_REPORTING ->
-                        "Let both hosts join, and open the agents' port (usually 9652). If no agent runs there, run "
-                                + healNow;
+                        "Start Holdfast on the other manager, join it to the cluster, and open the agents' TCP port (9652 by default). If that host has no agent, run "
+                                + HEAL_NOW;
                     case MANAGER_MAY_BE_BLOCKED ->
-                        "Ping those hosts in both directions, and open port 2377 (TCP) on all. If their Docker is dead, run "
-                                + healNow;
-                    case NO_WITNESS, WITNESS_IS_SELF, WITNESS_ON_OTHER_NETWORK, WITNESS_UNREACHABLE ->
-                        "Name a device on the Swarm's network that is always on, such as the router: sudo holdfast set witnesses ADDRESS";
+                        "Check the routes between the managers, and open TCP port 2377 on all of them. If Docker is really down on the missing managers, run "
+                                + HEAL_NOW;
+                    case WITNESS_UNREACHABLE ->
+                        "Check the network connection to the witness. If the witness itself is gone or does not answer pings, choose another device with sudo holdfast set witnesses ADDRESS";
+                    case NO_WITNESS, WITNESS_IS_SELF, WITNESS_ON_OTHER_NETWORK ->
+                        "Choose an always-on device on the Swarm's network, such as the router, with sudo holdfast set witnesses ADDRESS";
                     case ADVERTISE_ADDRESS_UNKNOWN,
                             ADVERTISE_ADDRESS_IS_VIP,
                             ADVERTISE_ADDRESS_NOT_LOCAL,
                             ADVERTISE_ADDRESS_UNUSABLE ->
-                        "Set swarm.advertise-address to a fixed address of this host.";
-                    case STATE_NOT_SAVED -> "Make that folder writable, or free some space there.";
-                    case AUTOLOCK -> "If you can do without the lock: docker swarm update --autolock=false";
+                        "Set swarm.advertise-address to a fixed IP address of the host, and run sudo holdfast reload";
+                    case STATE_NOT_SAVED ->
+                        "Free some disk space, or make the state directory (/var/lib/holdfast by default) writable.";
+                    case AUTOLOCK ->
+                        "Holdfast cannot recover a Swarm that uses autolock. If you accept an unencrypted key on the managers' disks, disable it while the Swarm has a leader with sudo docker swarm update --autolock=false";
                     default -> null;
                 });
     }
 
-    /** Returns the commands that take a dead host out of the Swarm. The caller has validated the name. */
+    /** Returns what to do about a repair, other than a forced recovery, that Holdfast refuses for the given reason. */
+    public static String forBlockedRepair(Reason reason) {
+        return switch (reason) {
+            case CANNOT_RESTART, RESULT_UNKNOWN ->
+                "Pin your stateful services, and then run sudo systemctl restart docker, which stops all containers on the host.";
+            case WOULD_LOSE_QUORUM, NO_LEADER, NO_PEER_SEES_LEADER ->
+                "Bring the missing managers back, and Holdfast continues the repair automatically.";
+            case LIMIT_REACHED ->
+                "Run holdfast history and sudo journalctl -u docker to find out why the repair keeps being needed.";
+            case STATE_NOT_SAVED -> remedy(reason).orElseThrow();
+            case AGENT_INCOMPATIBLE -> remedy(FindingCode.AGENT_INCOMPATIBLE);
+            case PEER_CHANNEL_MISSING -> remedy(FindingCode.NO_TOKEN);
+            case CLOCK_WRONG -> remedy(FindingCode.CLOCK_SKEW);
+            case LIVE_RESTORE ->
+                "Set \"live-restore\": false in /etc/docker/daemon.json, and run sudo systemctl reload docker.";
+            case LABELS_WOULD_BE_LOST ->
+                "Copy each missing label with sudo docker node update --label-add KEY=VALUE NEW_NODE_ID.";
+            case OBJECTS_WOULD_BE_LOST, SPLIT_BRAIN_HAS_QUORUM, SPLIT_BRAIN_TIED -> remedy(FindingCode.TWO_LEADERS);
+            default -> remedy(FindingCode.REPAIR_BLOCKED);
+        };
+    }
+
+    /** Returns the commands that remove a lost host from the Swarm. The caller has validated the name. */
     public static List<String> removeNode(String node) {
         return List.of("docker node demote " + node, "docker node rm --force " + node);
     }

@@ -43,7 +43,7 @@ final class DockerFindings {
                         FindingCode.SWARM_NO_LEADER,
                         Finding.SWARM,
                         "The Swarm has no leader",
-                        "Nothing can be started or moved."));
+                        "Running containers are not affected, but Swarm cannot start or reschedule tasks."));
             case ELECTING -> leaderUnknown(host);
             case STARTING -> changedRecently ? List.of() : leaderUnknown(host);
             case LOCKED ->
@@ -51,8 +51,8 @@ final class DockerFindings {
                         FindingCode.SWARM_NODE_UNHEALTHY,
                         host,
                         "The Swarm is locked on " + host,
-                        "That host runs no tasks.",
-                        "docker swarm unlock"));
+                        host + " cannot run tasks or vote as a manager until you unlock it.",
+                        "sudo docker swarm unlock   # on " + host));
             case BROKEN -> brokenNode(world, host);
             case DOCKER_DOWN -> dockerDown(world, snapshot, host);
             case INACTIVE, WORKER -> List.of();
@@ -68,14 +68,15 @@ final class DockerFindings {
                 FindingCode.SWARM_NODE_UNHEALTHY,
                 host,
                 "The Swarm node on " + host + " reports an error",
-                "docker info; journalctl -u docker"));
+                "The node may be unable to run tasks until the error is fixed.",
+                "sudo docker info; sudo journalctl -u docker -n 100   # on " + host + ", to see the error"));
     }
 
     private static List<Finding> leaderUnknown(String host) {
         return List.of(new Finding(
                 FindingCode.SWARM_NO_LEADER,
                 Finding.SWARM,
-                "Docker on " + host + " can't tell whether the Swarm has a leader",
+                "Docker on " + host + " cannot tell whether the Swarm has a leader",
                 Advice.remedy(FindingCode.SWARM_NO_LEADER)));
     }
 
@@ -84,9 +85,9 @@ final class DockerFindings {
             return List.of(new Finding(
                     FindingCode.DOCKER_DOWN,
                     host,
-                    "The agent on " + host + " may not use Docker's socket",
-                    "It neither watches nor heals the Swarm.",
-                    "Run the agent as root, or add its user to the group docker."));
+                    "The agent on " + host + " lacks permission to use Docker's socket",
+                    "It can neither monitor nor recover the Swarm.",
+                    "Run the agent as root, or add its user to the docker group."));
         }
         if (!world.persistentState().everInSwarm()) {
             // A host that has never been in a Swarm may not use Docker at all.
@@ -96,10 +97,12 @@ final class DockerFindings {
         return List.of(new Finding(
                 FindingCode.DOCKER_DOWN,
                 host,
-                "Docker does not answer on " + host,
-                master ? "That host is MASTER. Without track.swarm, the address stays there." : "It runs no tasks.",
-                "sudo systemctl start docker"
-                        + (master ? "   # to move the address now: sudo holdfast handover" : "")));
+                "Docker is not responding on " + host,
+                master
+                        ? host + " cannot run Swarm tasks, and it keeps the VIP unless track.swarm is enabled."
+                        : host + " cannot run Swarm tasks until Docker is back.",
+                "sudo systemctl start docker   # on " + host
+                        + (master ? "; to move the VIP first, run sudo holdfast handover" : "")));
     }
 
     /** Reports that losing one more manager would cost the quorum. With one or two, the operator has chosen that. */
@@ -116,9 +119,9 @@ final class DockerFindings {
                             Finding.SWARM,
                             managers == 2 ? "The Swarm has only two managers" : "The Swarm has only one manager",
                             managers == 2
-                                    ? "If one fails, the Swarm needs a heal, which restarts the services on the other."
-                                    : "If it fails, Holdfast can't repair the Swarm.",
-                            "For a Swarm that outlasts any one host, make three hosts managers: docker node promote HOST")
+                                    ? "If either one fails, the Swarm needs a forced recovery, which restarts the containers on the other."
+                                    : "If that manager fails, Holdfast cannot recover the Swarm.",
+                            "To tolerate the loss of any one host, run three managers: sudo docker node promote HOST")
                     .asNote());
         }
         if (quorum.members() < 2) {
@@ -128,9 +131,10 @@ final class DockerFindings {
         Finding finding = new Finding(
                 FindingCode.NO_FAULT_TOLERANCE,
                 Finding.SWARM,
-                "No manager of the Swarm may fail now",
-                quorum.requiredVotes() + " of " + quorum.members() + " are needed, and no more are reachable.",
-                "docker node ls   # bring back an unreachable manager, or add one; aim for three or five");
+                "The Swarm cannot tolerate another manager failure",
+                "Only " + quorum.votes() + " of " + quorum.members() + " managers are reachable, and the quorum is "
+                        + quorum.requiredVotes() + ".",
+                "sudo docker node ls   # bring back the Unreachable manager; if it is permanently lost, demote it and promote a worker");
         // A manager that returns after a force gets its vote back by itself.
         boolean managerReturns = world.nodes().stream().anyMatch(node -> node.isReady() && node.isOutsideRaft());
         return List.of(managerReturns ? finding.asNote().withRemedy(List.of()) : finding);

@@ -83,7 +83,7 @@ public final class Findings {
     /** Returns the steps for a manual rejoin if this host lacks a valid join token, and generic advice otherwise. */
     private static List<String> remedy(Reason reason, World world) {
         if (reason != Reason.JOIN_TOKEN_ROTATED && reason != Reason.JOIN_TOKEN_MISSING) {
-            return List.of(Advice.remedy(FindingCode.REPAIR_BLOCKED));
+            return List.of(Advice.forBlockedRepair(reason));
         }
         String nodeId =
                 world.persistentState().nodeRoles().ownNode().map(OwnNode::id).orElse("NODE");

@@ -45,8 +45,8 @@ public final class ForceFindings {
         return new Finding(
                 FindingCode.SWARM_NODE_UNHEALTHY,
                 concernsAllNodes ? Finding.SWARM : host,
-                "The Swarm node on " + host + " needs a repair",
-                "The reason: " + diagnosis.text() + " [" + diagnosis.reason().label() + "].",
+                "The Swarm node on " + host + " needs a manual repair",
+                "Cause: " + diagnosis.text() + " [" + diagnosis.reason().label() + "].",
                 diagnosis.steps());
     }
 
@@ -62,8 +62,8 @@ public final class ForceFindings {
                 findings.add(new Finding(
                         FindingCode.RECOVERY_BLOCKED,
                         blocker.reasonLabel(),
-                        host + " could not heal the Swarm if it had to",
-                        "The reason: " + blocker.explanation() + ".",
+                        host + " would be unable to recover a lost quorum",
+                        "Cause: " + blocker.explanation() + ".",
                         Advice.remedy(blocker.reason()).stream().toList()));
             }
         }
@@ -77,9 +77,9 @@ public final class ForceFindings {
                 .map(disk -> new Finding(
                         FindingCode.RECOVERY_BLOCKED,
                         Reason.STATE_NOT_SAVED.label(),
-                        "The disk of " + host + " is full",
-                        disk.detail() + ". Healing ends when the journal's reserve is used up.",
-                        List.of("Free some space there.")));
+                        "The disk on " + host + " is full",
+                        disk.detail() + ". Holdfast can make repairs only until the space reserved for its journal is used up.",
+                        List.of("Free some disk space on " + host + ", on the file system that holds Holdfast's state directory.")));
     }
 
     private static Optional<Finding> checkManualForce(World world) {
@@ -90,11 +90,12 @@ public final class ForceFindings {
                 .map(force -> new Finding(
                         FindingCode.FORCED_EXTERNALLY,
                         force.host(),
-                        "A new cluster was forced on " + force.host() + ", but not by Holdfast",
-                        "Seen: " + force.describe() + ".",
+                        "A new cluster was forced on " + force.host() + " without Holdfast",
+                        "Someone ran docker swarm init --force-new-cluster (detected at " + force.noticedAt()
+                                + "), which can discard recent changes and start stateful services without their data.",
                         List.of(
-                                "docker service ls   # check the services",
-                                "If a script did it, remove that script. By hand, use: holdfast heal now")));
+                                "sudo docker service ls   # check that your services and latest changes are still there",
+                                "If a script ran the command, remove it from the script. To recover a quorum manually, use sudo holdfast heal now instead.")));
     }
 
     /**
@@ -117,12 +118,12 @@ public final class ForceFindings {
                 FindingCode.RESTART_PENDING,
                 host,
                 "Docker on " + host + " needs a restart once the other managers are back",
-                "That is not urgent. Until then, a disk error could make it repeat its force.",
+                "This is not urgent, but until Docker restarts, a disk error could make it force a new cluster again.",
                 List.of(
-                        "sudo holdfast handover   # if this host holds the address",
-                        "sudo systemctl restart docker   # stops this host's tasks once more",
-                        "sudo holdfast reload   # it may have the address again",
-                        "docker service ls")));
+                        "sudo holdfast handover   # on " + host + ", if it owns the VIP",
+                        "sudo systemctl restart docker   # stops all containers on " + host + ", so pin stateful services first",
+                        "sudo holdfast reload   # allows " + host + " to take the VIP back",
+                        "sudo docker service ls   # check that the services are running again")));
     }
 
     private static boolean wasForcedManually(World world) {

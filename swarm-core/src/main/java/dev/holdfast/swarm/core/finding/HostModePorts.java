@@ -38,9 +38,9 @@ final class HostModePorts {
                 new Finding(
                         FindingCode.PORT_NOT_AT_VIP,
                         host,
-                        "Some ports don't answer at the virtual address",
-                        host + " holds it, but " + Excerpt.join("; ", remotePorts) + " (host mode).",
-                        "Make that service global, tie it to its host, or give it an address of its own with the label holdfast.address."));
+                        "Some host-mode ports are unreachable at the VIP",
+                        host + " owns the VIP, but " + Excerpt.join("; ", remotePorts) + ".",
+                        Advice.remedy(FindingCode.PORT_NOT_AT_VIP)));
     }
 
     /** Returns whether this host is the only MASTER. Otherwise, a port may be meant for another host's address. */
@@ -74,7 +74,7 @@ final class HostModePorts {
                 List<String> hosts = hostsRunning(serviceWorkload, snapshot);
                 boolean hasReplicas = service.replicas() > 0;
                 if (hasReplicas && !hosts.isEmpty() && mayRunHere(service, serviceWorkload, snapshot)) {
-                    descriptions.add("port " + port.port() + " of " + service.name() + " answers only on "
+                    descriptions.add("port " + port.port() + " of " + service.name() + " is published only on "
                             + String.join(", ", hosts));
                 }
             }

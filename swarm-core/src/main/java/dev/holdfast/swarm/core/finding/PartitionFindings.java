@@ -40,8 +40,8 @@ public final class PartitionFindings {
 
     /**
      * Warns the majority of a rival: a manager that became unreachable together with the witness, the device that a
-     * manager must reach before it may force. If both are on the other side of a partition, the rival takes the
-     * majority for dead and may force.
+     * manager must reach before it may force. If both are on the other side of a partition, the rival concludes that
+     * the majority has failed, and may force a new cluster.
      */
     private static Optional<Finding> checkPartition(World world) {
         if (!PartitionDetector.hasRival(world) || !world.hasLeader()) {
@@ -57,11 +57,11 @@ public final class PartitionFindings {
                 new Finding(
                         FindingCode.SPLIT_BRAIN_RISK,
                         Finding.SWARM,
-                        "The network may be split",
-                        "The managers have a quorum, but have lost " + Manager.displayNames(lostManagers)
-                                + " together with their witness. If it forces on the other side, changes made here may be dropped.",
+                        "A network partition may lead to a split-brain",
+                        "The Swarm still has a quorum, but has lost contact with both the witness and " + Manager.displayNames(lostManagers)
+                                + ". If a new cluster is forced on the other side, changes made on this side may be discarded.",
                         List.of(
-                                "Mend the network before you deploy or change anything. Holdfast keeps the specs that change, but no secrets.")));
+                                "Repair the network before you deploy or change anything. Holdfast saves the specs that change, but it cannot save secrets.")));
     }
 
     /**
@@ -91,18 +91,24 @@ public final class PartitionFindings {
 
     private static Finding toFinding(String reportingHost, Superseded superseded) {
         String cause = describeForce(superseded);
-        String dismiss = "sudo holdfast dropped --dismiss   # ends this notice on all hosts";
+        String dismiss = "sudo holdfast dropped --dismiss   # ";
         List<DroppedChange> dropped = superseded.dropped();
         if (superseded.droppedCount().isEmpty() || dropped.isEmpty()) {
-            String outcome = superseded.droppedCount().isEmpty()
-                    ? "What Docker has dropped is not known yet."
-                    : "No change of theirs is missing.";
+            boolean compared = superseded.droppedCount().isPresent();
+            String outcome = compared
+                    ? "Holdfast found no missing changes, but its record can be incomplete."
+                    : "Holdfast has not yet determined which changes Docker discarded.";
             return new Finding(
                     FindingCode.FORCED_DESPITE_QUORUM,
                     Finding.SWARM,
-                    "A living quorum was overruled",
+                    "The Swarm had a split-brain",
                     cause + outcome,
-                    List.of(dismiss));
+                    List.of(
+                            "sudo docker service ls; sudo docker secret ls; sudo docker config ls   # on a manager; redeploy anything that is missing",
+                            dismiss
+                                    + (compared
+                                            ? "afterward, to clear this warning on all hosts"
+                                            : "not before the discarded changes are known, because this deletes their saved specs")));
         }
         List<String> remedy = new ArrayList<>();
         for (DroppedChange change : dropped) {
@@ -110,25 +116,25 @@ public final class PartitionFindings {
                     change.kind() == DroppedChange.Kind.SECRET && change.type() == DroppedChange.ChangeType.CREATED;
             // The name may come from another agent, so it is validated before it goes into a command.
             if (newSecret && SAFE_NAME.matcher(change.name()).matches()) {
-                remedy.add("docker secret create " + change.name() + " FILE   # a secret can't be read back");
+                remedy.add("sudo docker secret create " + change.name() + " FILE   # from your own copy, because Holdfast cannot save secrets");
             }
         }
-        remedy.add("sudo holdfast dropped   # on " + reportingHost + ": lists what was kept. Deploy that again");
-        remedy.add(dismiss + ", and gives the rest up");
+        remedy.add("sudo holdfast dropped   # on " + reportingHost + ", to list the saved specs; then redeploy them");
+        remedy.add(dismiss + "only if you do not need the remaining changes, because this deletes their saved specs on all hosts");
         int unlisted = superseded.droppedCount().orElseThrow() - dropped.size();
         String changes = dropped.stream().map(DroppedChange::describe).collect(Collectors.joining(", "));
         return new Finding(
                 FindingCode.CHANGES_DISCARDED,
                 Finding.SWARM,
-                "Changes to the Swarm were lost in a repair",
-                cause + "Docker has dropped: " + changes + (unlisted > 0 ? " and " + unlisted + " more." : "."),
+                "A forced recovery discarded changes to the Swarm",
+                cause + "Docker discarded these changes: " + changes + (unlisted > 0 ? " and " + unlisted + " more." : "."),
                 remedy);
     }
 
     private static String describeForce(Superseded superseded) {
         if (superseded.quorumHadLeader()) {
-            return superseded.forcedBy() + " forced while the other managers had a leader. ";
+            return superseded.forcedBy() + " forced a new cluster while the other managers still had a leader. ";
         }
-        return superseded.forcedBy() + " forced with an older copy of the Swarm. ";
+        return superseded.forcedBy() + " forced a new cluster from outdated Swarm state. ";
     }
 }

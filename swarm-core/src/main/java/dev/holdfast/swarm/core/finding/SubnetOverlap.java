@@ -25,7 +25,7 @@ public final class SubnetOverlap {
 
     private SubnetOverlap() {}
 
-    /** An overlap is only a note until it harms: many Swarms use no mesh, or have no client in that range. */
+    /** An overlap is only a note until it affects published ports: many Swarms use no mesh, or have no client in that range. */
     static List<Finding> check(World world, ServiceHealth health) {
         List<OverlayNetwork> networks =
                 world.successfulResult(new Query.ListOverlayNetworks()).orElse(List.of());
@@ -55,7 +55,7 @@ public final class SubnetOverlap {
                 .filter(candidate -> taken.stream().noneMatch(candidate::overlaps))
                 .findFirst()
                 .map(Subnet::toString)
-                .orElse("A_FREE_SUBNET");
+                .orElse("UNUSED_SUBNET");
         List<Finding> findings = new ArrayList<>();
         for (OverlayNetwork network : networks) {
             network.subnets().stream()
@@ -74,24 +74,24 @@ public final class SubnetOverlap {
 
     private static Finding describe(OverlayNetwork network, Subnet subnet, String free, List<String> inMesh) {
         String name = network.name();
-        String title = "Docker's network " + name + " uses " + subnet + ", as your own network does";
+        String title = "Docker network " + name + " (" + subnet + ") overlaps with the hosts' own network";
         if (!network.ingress()) {
             return new Finding(
                     FindingCode.SUBNET_OVERLAP,
                     name,
                     title,
-                    "Its containers can't reach or answer your devices with such an address.",
-                    "Give the network a free subnet in its stack file, as in ipam: { config: [{ subnet: " + free
-                            + " }] }. Then remove the stack, and deploy it again.");
+                    "Its containers cannot communicate with devices in that address range.",
+                    "Give the network an unused subnet in its stack file, as in ipam: { config: [{ subnet: " + free
+                            + " }] }. Then remove the stack and deploy it again.");
         }
         List<String> remedy = new ArrayList<>();
         if (!inMesh.isEmpty()) {
-            remedy.add("sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each port of "
+            remedy.add("sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each ingress port of "
                     + Excerpt.join(", ", inMesh));
         }
         remedy.add("sudo docker network rm " + name);
         remedy.add("sudo docker network create --driver overlay --ingress --subnet " + free + " " + name
-                + "   # repeat it if the old one is not gone yet");
+                + "   # retry if the old network still exists");
         if (!inMesh.isEmpty()) {
             remedy.add(
                     "sudo docker service update --publish-add PORT:TARGET_PORT SERVICE   # or deploy the stacks again");
@@ -100,7 +100,7 @@ public final class SubnetOverlap {
                 FindingCode.SUBNET_OVERLAP,
                 name,
                 title,
-                "A port in the ingress mesh can't answer clients with such an address.",
+                "Clients in that address range cannot use ports that are published through the ingress routing mesh.",
                 remedy);
     }
 }

@@ -17,7 +17,7 @@ final class AdvertiseAddressUsable implements ForceCondition {
 
     @Override
     public String description() {
-        return "This host has an address to advertise that does not move.";
+        return "This host has a fixed advertise address.";
     }
 
     @Override

@@ -16,7 +16,7 @@ final class BackoffElapsed implements OverridableCondition {
 
     @Override
     public String description() {
-        return "No pause after earlier forces is running.";
+        return "The backoff after the previous forced recovery has elapsed.";
     }
 
     @Override
@@ -27,7 +27,7 @@ final class BackoffElapsed implements OverridableCondition {
             return Optional.empty();
         }
         int consecutiveForces = ForceAttempts.countConsecutive(world);
-        String detail = consecutiveForces + " of " + ForceAttempts.MAX_CONSECUTIVE + " forces made";
+        String detail = consecutiveForces + " of " + ForceAttempts.MAX_CONSECUTIVE + " consecutive forced recoveries";
         // The count drops to zero when the cooldown ends, so the time needs no check here.
         if (consecutiveForces >= ForceAttempts.MAX_CONSECUTIVE) {
             return Optional.of(

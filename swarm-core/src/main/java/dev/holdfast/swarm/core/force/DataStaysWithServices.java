@@ -14,7 +14,7 @@ import java.util.Optional;
 final class DataStaysWithServices implements OverridableCondition {
     @Override
     public String description() {
-        return "No service could start without its data.";
+        return "No stateful service would start without its data.";
     }
 
     @Override

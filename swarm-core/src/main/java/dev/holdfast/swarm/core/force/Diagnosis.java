@@ -23,11 +23,11 @@ import java.util.Optional;
  * @param steps the commands, in order; a {@code #} comment explains a command or names the host to run it on
  */
 public record Diagnosis(Reason reason, Optional<String> detail, List<String> steps) {
-    private static final String STOP_DOCKER = "systemctl stop docker.socket docker";
-    private static final String START_DOCKER = "systemctl start docker";
-    private static final String RESTART_DOCKER = "systemctl restart docker";
+    private static final String STOP_DOCKER = "sudo systemctl stop docker.socket docker";
+    private static final String START_DOCKER = "sudo systemctl start docker";
+    private static final String RESTART_DOCKER = "sudo systemctl restart docker";
     private static final List<String> LEAVE_SWARM =
-            List.of("docker swarm leave --force   # stops the tasks of this host");
+            List.of("sudo docker swarm leave --force   # stops all tasks on this host");
 
     /** Replaces control characters, so that a peer's name cannot inject a command. */
     public Diagnosis {
@@ -64,7 +64,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                     new Diagnosis(Reason.CERTIFICATE_EXPIRED, Optional.empty(), renewCertificateSteps(facts)));
         }
         if (snapshot.hasFault(DockerFault.CLOCK_WRONG)) {
-            List<String> steps = List.of("timedatectl set-ntp true   # or set it by hand: date --set", RESTART_DOCKER);
+            List<String> steps = List.of("sudo timedatectl set-ntp true   # then wait until date shows the correct time", RESTART_DOCKER);
             return Optional.of(new Diagnosis(Reason.CLOCK_WRONG, Optional.empty(), steps));
         }
         if (snapshot.hasFault(DockerFault.RAFT_STATE_DAMAGED)) {
@@ -117,7 +117,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return new Diagnosis(
                 Reason.LIVE_RESTORE,
                 Optional.empty(),
-                List.of("$EDITOR /etc/docker/daemon.json   # set \"live-restore\": false", "systemctl reload docker"));
+                List.of("sudoedit /etc/docker/daemon.json   # set \"live-restore\": false", "sudo systemctl reload docker"));
     }
 
     private static Diagnosis diskFull(NodeFacts facts) {
@@ -125,8 +125,8 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                 Reason.DISK_FULL,
                 Optional.empty(),
                 List.of(
-                        "du -xsh " + facts.dataFolder()
-                                + "/*   # then free at least 64 MB, and some inodes (df -i); container logs are the usual cause"));
+                        "sudo du -xh -d 1 " + facts.dataFolder()
+                                + "   # then free at least 64 MB, and check the inodes with df -i; container logs are the usual cause"));
     }
 
     /**
@@ -134,12 +134,12 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
      * a newer state, and only as the last resort force here.
      */
     private static List<String> renewCertificateSteps(NodeFacts facts) {
-        String swarmFolder = facts.dataFolder() + "/swarm";
+        String swarmDirectory = facts.dataFolder() + "/swarm";
         List<String> steps = new ArrayList<>();
         // Without a valid certificate Docker does not report the node's role, and the saved role may be stale.
-        steps.add("ls " + swarmFolder
-                + "/raft   # if it is missing or empty, this is a worker: skip the other steps; run docker swarm leave --force,"
-                + " and the command that docker swarm join-token worker prints on a manager");
+        steps.add("sudo ls " + swarmDirectory
+                + "/raft   # if this is missing or empty, the node is a worker: skip the other steps, and run docker swarm leave --force,"
+                + " followed by the command that docker swarm join-token worker prints on a manager");
         if (facts.agentWithLeader().isPresent()) {
             steps.addAll(rejoinSteps(facts, LEAVE_SWARM));
             return steps;
@@ -147,36 +147,36 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         if (facts.agentWithNewerState().isPresent()) {
             steps.add(
                     "holdfast status   # on " + facts.agentWithNewerState().get()
-                            + ": that manager runs, and its copy may be newer. Heal there, then run holdfast status here again");
+                            + ", which is running and may have newer Swarm state. Recover the Swarm there, and then run holdfast status here again");
             return steps;
         }
-        steps.addAll(forceWithNewCertificateSteps(facts, swarmFolder));
+        steps.addAll(forceWithNewCertificateSteps(facts, swarmDirectory));
         return steps;
     }
 
-    /** Returns the steps that back up the Swarm folder, force a new cluster here, and rejoin the other managers. */
-    private static List<String> forceWithNewCertificateSteps(NodeFacts facts, String swarmFolder) {
+    /** Returns the steps that back up the Swarm directory, force a new cluster here, and rejoin the other managers. */
+    private static List<String> forceWithNewCertificateSteps(NodeFacts facts, String swarmDirectory) {
         List<String> steps = new ArrayList<>();
         boolean alone = isOnlyManager(facts);
         String others = facts.otherManagers().isEmpty()
                 ? "the other managers, if there are any"
                 : Manager.displayNames(facts.otherManagers());
         if (!alone) {
-            steps.add("docker node ls   # on " + others
+            steps.add("sudo docker node ls   # on " + others
                     + ": continue only if this fails on all of them, and this host was the last one running."
-                    + " If it works on one, leave and join here. If one ran later, repair it first");
+                    + " If it works on one of them, rejoin this host instead. If one of them ran more recently, repair that one first");
         }
         steps.addAll(List.of(
-                STOP_DOCKER + (alone ? "" : "   # from here on only on one manager, the one that ran last"),
-                "cp -a " + swarmFolder + " " + swarmFolder + ".before",
-                "rm " + swarmFolder + "/docker-state.json",
+                STOP_DOCKER + (alone ? "" : "   # run this and the following steps only on the manager that was running most recently"),
+                "sudo cp -a " + swarmDirectory + " " + swarmDirectory + ".before",
+                "sudo rm " + swarmDirectory + "/docker-state.json",
                 START_DOCKER,
-                "docker swarm init --force-new-cluster --advertise-addr " + addressOrPlaceholder(facts)
+                "sudo docker swarm init --force-new-cluster --advertise-addr " + addressOrPlaceholder(facts)
                         + "   # add --listen-addr, --data-path-addr and --data-path-port if this node had them"));
         if (!alone) {
             steps.add(
-                    "docker swarm join-token manager   # then on " + others
-                            + ": back up its own swarm folder with cp -a, run docker swarm leave --force, and the command that this prints");
+                    "sudo docker swarm join-token manager   # then on " + others
+                            + ": back up the swarm directory with cp -a, run docker swarm leave --force, and then run the printed join command");
         }
         return steps;
     }
@@ -190,18 +190,18 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
     }
 
     private static List<String> replaceRaftStateSteps(NodeFacts facts) {
-        String swarmFolder = facts.dataFolder() + "/swarm";
+        String swarmDirectory = facts.dataFolder() + "/swarm";
         if (isOnlyManager(facts)) {
             return List.of(
                     STOP_DOCKER,
-                    "mv " + swarmFolder + " " + swarmFolder + ".damaged-$(date +%s)",
-                    "cp -a BACKUP/swarm " + swarmFolder + "   # the newest that you have",
+                    "sudo mv " + swarmDirectory + " " + swarmDirectory + ".damaged-$(date +%s)",
+                    "sudo cp -a BACKUP/swarm " + swarmDirectory + "   # use your most recent backup",
                     START_DOCKER);
         }
         // The host must join as a new node. With its old certificate and an empty Raft log, Docker panics.
         return rejoinSteps(
                 facts,
-                List.of(STOP_DOCKER, "mv " + swarmFolder + " " + swarmFolder + ".damaged-$(date +%s)", START_DOCKER));
+                List.of(STOP_DOCKER, "sudo mv " + swarmDirectory + " " + swarmDirectory + ".damaged-$(date +%s)", START_DOCKER));
     }
 
     private static Diagnosis raftStateOutdated(NodeFacts facts) {
@@ -210,8 +210,8 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                 Optional.of(facts.missingRaftEntries() + " changes are missing"),
                 List.of(
                         START_DOCKER + "   # on " + Manager.displayNames(facts.otherManagers())
-                                + ": each of them may have what is missing here",
-                        "holdfast heal now   # only if they are lost for good: it gives up what is missing"));
+                                + ", which may have the missing changes",
+                        "sudo holdfast heal now   # only if those managers are permanently lost, because this discards the missing changes"));
     }
 
     private static Diagnosis addressChanged(LocalFacts.AddressChange change, NodeFacts facts) {
@@ -223,44 +223,44 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
 
     private static List<String> restoreAddressSteps(LocalFacts.AddressChange change, NodeFacts facts) {
         String prefixLength = change.oldAddress() instanceof Inet6Address ? "/64" : "/24";
-        String addAddress = "ip addr add " + change.oldAddress().getHostAddress() + prefixLength + " dev "
-                + change.interfaceName() + "   # with the prefix length that it had";
+        String addAddress = "sudo ip addr add " + change.oldAddress().getHostAddress() + prefixLength + " dev "
+                + change.interfaceName() + "   # use the original prefix length";
         if (facts.otherManagers().isEmpty()) {
             return List.of(addAddress);
         }
         return List.of(
-                addAddress + "; and its old address on each of " + Manager.displayNames(facts.otherManagers())
-                        + " that has a new one, too",
-                "docker node ls   # the leader comes back by itself");
+                addAddress + "; also restore the old address on each of " + Manager.displayNames(facts.otherManagers())
+                        + " whose address has changed",
+                "sudo docker node ls   # the managers should then elect a leader automatically");
     }
 
     /** Returns the steps to leave a working Swarm and join it again as a manager. */
     private static List<String> rejoinSteps(NodeFacts facts, List<String> leaveSteps) {
-        String onManager = "   # on " + facts.agentWithLeader().orElse("a manager where docker node ls answers");
+        String onManager = "   # on " + facts.agentWithLeader().orElse("a manager where docker node ls works");
         List<String> steps = new ArrayList<>();
         boolean mayBeOnlyManager = facts.self().isEmpty();
         String ifAlone = mayBeOnlyManager ? ". If there is no other manager, skip all steps and restore a backup" : "";
-        steps.add("docker node demote " + idOrPlaceholder(facts) + onManager + "; if this fails after a force, continue"
+        steps.add("sudo docker node demote " + idOrPlaceholder(facts) + onManager + "; continue even if this fails after a forced recovery"
                 + ifAlone);
         steps.addAll(leaveSteps);
         steps.addAll(List.of(
-                "docker swarm join-token manager" + onManager,
-                "docker swarm join --token TOKEN --advertise-addr " + addressOrPlaceholder(facts)
-                        + " MANAGER:2377   # as printed there; add --listen-addr and --data-path-addr if this node had them",
-                "docker node inspect --pretty " + idOrPlaceholder(facts) + onManager
-                        + "; give its labels and availability to the new node, with docker node update",
-                "docker node rm " + idOrPlaceholder(facts) + onManager + ", once it is listed as Down"));
+                "sudo docker swarm join-token manager" + onManager,
+                "sudo docker swarm join --token TOKEN --advertise-addr " + addressOrPlaceholder(facts)
+                        + " MANAGER:2377   # use the printed token and address; add --listen-addr and --data-path-addr if this node had them",
+                "sudo docker node inspect --pretty " + idOrPlaceholder(facts) + onManager
+                        + "; copy its labels and availability to the new node with docker node update",
+                "sudo docker node rm " + idOrPlaceholder(facts) + onManager + ", once the old node is listed as Down"));
         return steps;
     }
 
     private static List<String> rejoinAsWorkerSteps(NodeFacts facts, String nodeId) {
         return List.of(
-                "docker node ls   # on a manager; go on only if it lists this node as Down, and the old address will not come back",
-                "docker swarm join-token worker   # on a manager",
-                "docker swarm leave --force   # stops the tasks of this host",
-                "docker swarm join --token TOKEN --advertise-addr " + addressOrPlaceholder(facts)
-                        + " MANAGER:2377   # as printed there",
-                "docker node rm " + nodeId + "   # on a manager, after you have given its labels to the new node");
+                "sudo docker node ls   # on a manager; continue only if this node is listed as Down and will not get its old address back",
+                "sudo docker swarm join-token worker   # on a manager",
+                "sudo docker swarm leave --force   # stops all tasks on this host",
+                "sudo docker swarm join --token TOKEN --advertise-addr " + addressOrPlaceholder(facts)
+                        + " MANAGER:2377   # use the printed token and address",
+                "sudo docker node rm " + nodeId + "   # on a manager, after you have copied its labels to the new node");
     }
 
     private static String idOrPlaceholder(NodeFacts facts) {

@@ -72,7 +72,7 @@ public final class ForceConditions {
     public static Plan decideOnOperatorRequest(List<ForceCondition> conditions, World world) {
         String overridden =
                 findOverriddenObjections(world).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
-        String detail = describeEvidence(world) + (overridden.isEmpty() ? "" : "; overruled: " + overridden);
+        String detail = describeEvidence(world) + (overridden.isEmpty() ? "" : "; overridden: " + overridden);
         for (ForceCondition condition : conditions) {
             if (condition instanceof OverridableCondition) {
                 continue;

@@ -34,7 +34,7 @@ final class ForcePlanner {
         // AdvertiseAddressUsable is one of the conditions and cannot be overridden, so it has accepted the address.
         if (!(AdvertiseAddressUsable.chooseAddress(world).orElse(null)
                 instanceof AdvertiseAddress.Usable(InetAddress address))) {
-            throw new IllegalStateException("no condition asks for the address");
+            throw new IllegalStateException("no condition has checked the advertise address");
         }
         ForceRequest request = new ForceRequest(address, ownRaftPort(world), world.cluster());
         Optional<String> daemonRunId =

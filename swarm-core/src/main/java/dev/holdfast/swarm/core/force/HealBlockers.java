@@ -88,7 +88,7 @@ public final class HealBlockers {
         // A check of a hanging disk never returns, while the polls of Docker go on.
         if (poll.isPresent()
                 && !lastChecked.isYoungerThan(STUCK_TIMEOUT, poll.get().receivedAt())) {
-            return Optional.of(new Plan.Refuse(Reason.STATE_NOT_SAVED, "its disk hangs"));
+            return Optional.of(new Plan.Refuse(Reason.STATE_NOT_SAVED, "the disk is not responding"));
         }
         if (disk != null && disk.value().state() == StorageStatus.State.UNUSABLE) {
             return Optional.of(

@@ -156,9 +156,9 @@ public final class HealerSelection {
     /** Converts the delegate's reply to the heal request into this host's plan. */
     public static Plan planFromReply(AgentReport other, Reason reason, World world) {
         return switch (world.result(healRequestTo(other)).orElse(null)) {
-            case null -> new Plan.Wait(reason, other.agent() + ": not asked yet", world.now());
+            case null -> new Plan.Wait(reason, other.agent() + " has not been asked yet", world.now());
             case PeerReply.Done(String detail) ->
-                new Plan.Wait(reason, other.agent() + " says: " + detail, world.now());
+                new Plan.Wait(reason, other.agent() + " reports: " + detail, world.now());
             case PeerReply refusal -> new Plan.Refuse(reason, other.agent() + ": " + refusal.describeFailure());
         };
     }

@@ -39,7 +39,7 @@ final class HoldElapsed implements OverridableCondition {
 
     @Override
     public String description() {
-        return "The other managers have been gone for the whole hold time.";
+        return "The other managers have been unreachable for the entire hold time.";
     }
 
     @Override
@@ -55,7 +55,7 @@ final class HoldElapsed implements OverridableCondition {
             return Optional.empty();
         }
         long elapsedSeconds = Math.max(0, poll.receivedAt().since(start).toSeconds());
-        String detail = "for " + elapsedSeconds + " of " + hold.toSeconds() + " s";
+        String detail = elapsedSeconds + " of " + hold.toSeconds() + " s";
         return Optional.of(new Plan.Wait(Reason.HOLD, detail, start.plus(hold)));
     }
 

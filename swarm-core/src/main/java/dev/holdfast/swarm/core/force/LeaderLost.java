@@ -15,7 +15,7 @@ final class LeaderLost implements ForceCondition {
 
     @Override
     public String description() {
-        return "Docker says that the Swarm has no leader.";
+        return "Docker reports that the Swarm has no leader.";
     }
 
     @Override

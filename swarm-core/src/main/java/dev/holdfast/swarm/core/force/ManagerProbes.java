@@ -117,7 +117,7 @@ public final class ManagerProbes {
         return manager.displayName()
                 + findProbeHistory(manager, world)
                         .flatMap(ProbeHistory.ManagerHistory::reachedBy)
-                        .map(agent -> " as " + agent + " says")
+                        .map(agent -> " according to " + agent)
                         .orElse("");
     }
 

@@ -20,7 +20,7 @@ final class ManagersAreStable implements OverridableCondition {
 
     @Override
     public String description() {
-        return "No other manager has just come back or gone.";
+        return "No other manager has just returned or become unreachable.";
     }
 
     @Override
@@ -58,7 +58,7 @@ final class ManagersAreStable implements OverridableCondition {
         List<Plan.Wait> waits = new ArrayList<>();
         for (ManagerHistory manager : managers) {
             String source =
-                    manager.reachedBy().map(agent -> ", as " + agent + " says").orElse("");
+                    manager.reachedBy().map(agent -> ", according to " + agent).orElse("");
             eventTime
                     .apply(manager)
                     .flatMap(time -> BootGraceElapsed.waitForGraceAfter(time, reason, source, world))

@@ -19,7 +19,7 @@ final class NoManagerHidden implements OverridableCondition {
 
     @Override
     public String description() {
-        return "No firewall or route can be hiding a quorum of managers.";
+        return "There is no sign that a firewall or a wrong route is hiding a quorum of managers.";
     }
 
     @Override

@@ -13,7 +13,7 @@ final class NoManualRepairNeeded implements ForceCondition {
 
     @Override
     public String description() {
-        return "This host has the address, the certificate and the data that the Swarm knows of it.";
+        return "This node's IP address, certificate and Swarm state need no manual repair.";
     }
 
     @Override

@@ -41,14 +41,14 @@ final class NoQuorumAlive implements ForceCondition {
 
     @Override
     public String description() {
-        return "Too few managers answer to elect a leader without a force.";
+        return "Too few managers are responding to elect a leader without a forced recovery.";
     }
 
     @Override
     public Optional<Plan> findObjection(World world) {
         if (!world.hasResults(ForceEvidence.healerPollRequests(world))) {
             return Optional.of(
-                    new Plan.Wait(Reason.STALE_EVIDENCE, "the other managers were not asked yet", world.now()));
+                    new Plan.Wait(Reason.STALE_EVIDENCE, "the other managers have not been probed yet", world.now()));
         }
 
         List<Manager> others = world.membership().others();
@@ -90,7 +90,7 @@ final class NoQuorumAlive implements ForceCondition {
                 .map(manager -> ManagerProbes.describeManager(manager, world))
                 .collect(Collectors.joining(", "));
         Quorum quorum = new Quorum(managers.size(), alive.size()).withExtraMember(/* voting= */ true);
-        return "%d of %d other managers answer%s, quorum is %d of %d"
+        return "%d of %d other managers responding%s, quorum is %d of %d"
                 .formatted(
                         alive.size(),
                         managers.size(),

@@ -14,7 +14,7 @@ final class NotAutolocked implements ForceCondition {
 
     @Override
     public String description() {
-        return "The Swarm is not autolocked.";
+        return "Autolock is disabled.";
     }
 
     @Override

@@ -13,7 +13,7 @@ final class NotRestoredFromBackup implements OverridableCondition {
 
     @Override
     public String description() {
-        return "This host's copy of the Swarm is as new as the one that its agent has seen.";
+        return "This host's Swarm state was not restored from an older backup.";
     }
 
     @Override

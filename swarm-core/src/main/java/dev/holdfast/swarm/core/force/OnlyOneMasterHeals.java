@@ -21,7 +21,7 @@ final class OnlyOneMasterHeals implements OverridableCondition {
 
     @Override
     public String description() {
-        return "No other MASTER takes precedence in healing this Swarm.";
+        return "No other MASTER takes precedence in recovering this Swarm.";
     }
 
     @Override

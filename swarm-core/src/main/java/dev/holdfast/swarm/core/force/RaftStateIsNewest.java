@@ -41,7 +41,7 @@ final class RaftStateIsNewest implements OverridableCondition {
 
     @Override
     public String description() {
-        return "No other agent has a newer state of the Swarm.";
+        return "No other manager has newer Swarm state.";
     }
 
     @Override
@@ -90,7 +90,7 @@ final class RaftStateIsNewest implements OverridableCondition {
         if (reportIsStale) {
             return refuse(
                     report,
-                    "it was last heard " + world.now().since(newer.reportedAt()).toSeconds() + " s ago");
+                    "its agent last reported " + world.now().since(newer.reportedAt()).toSeconds() + " s ago");
         }
         if (report.isIn(SwarmState.NO_LEADER)) {
             return HealerSelection.planFromReply(report, Reason.BETTER_CANDIDATE, world);
@@ -100,7 +100,7 @@ final class RaftStateIsNewest implements OverridableCondition {
         }
         return refuse(
                 report,
-                "its Docker is " + report.swarm().state().map(SwarmState::name).orElse("not known yet"));
+                "its Swarm state is " + report.swarm().state().map(SwarmState::name).orElse("unknown"));
     }
 
     /**
@@ -134,8 +134,8 @@ final class RaftStateIsNewest implements OverridableCondition {
 
     private static Plan refuseUntilRepaired(AgentReport newer) {
         Optional<Reason> blocker = newer.runsWithoutLeader() ? newer.healing().blocker() : Optional.empty();
-        String advice = blocker.map(Reason::text).orElse("start or repair Docker there");
-        return refuse(newer, advice + "; holdfast heal now gives its changes up");
+        String advice = blocker.map(Reason::text).orElse("start or repair Docker on that manager");
+        return refuse(newer, advice + "; running holdfast heal now here would discard its newer changes");
     }
 
     private static Plan refuse(AgentReport newer, String detail) {

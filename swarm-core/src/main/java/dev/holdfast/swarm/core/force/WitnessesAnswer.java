@@ -16,7 +16,7 @@ final class WitnessesAnswer implements OverridableCondition {
 
     @Override
     public String description() {
-        return "Every witness on the Swarm's network answers, so it is not this host that is cut off.";
+        return "Every witness on the Swarm's network responds, so this host is not isolated.";
     }
 
     @Override
@@ -25,7 +25,7 @@ final class WitnessesAnswer implements OverridableCondition {
             Witness.ProbeResult answer =
                     world.result(new Query.ProbeWitness(witness)).orElse(null);
             if (answer == null) {
-                return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, witness + " was not asked", world.now()));
+                return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, witness + " has not been probed yet", world.now()));
             }
             Optional<Reason> refusal = refusalFor(answer.outcome());
             if (refusal.isPresent()) {

@@ -21,7 +21,7 @@ final class WorthTheOutage implements OverridableCondition {
 
     @Override
     public String description() {
-        return "A service has stopped that only a leader can start again, or the other managers had enough time to return.";
+        return "A service is down and needs a leader to restart it, or the other managers have had enough time to return.";
     }
 
     @Override

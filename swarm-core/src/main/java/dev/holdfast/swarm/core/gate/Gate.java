@@ -208,7 +208,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     private static Optional<Plan> checkJournal(World world) {
         Optional<StorageStatus> storage = world.result(new Query.CheckStorage());
         if (storage.isEmpty()) {
-            return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "the journal is not read yet", world.now()));
+            return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "the journal has not been read yet", world.now()));
         }
         if (storage.get().state() == StorageStatus.State.UNUSABLE) {
             return Optional.of(

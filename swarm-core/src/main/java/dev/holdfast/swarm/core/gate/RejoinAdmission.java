@@ -50,7 +50,7 @@ public sealed interface RejoinAdmission {
             return new Refused(Reason.NO_LEADER, Optional.empty());
         }
         if (!Readmission.mayRejoin(world, nodeId)) {
-            return new Refused(Reason.REJOIN_REJECTED, "that node has not dropped out");
+            return new Refused(Reason.REJOIN_REJECTED, "the node has not dropped out of the Swarm");
         }
         // Rejoining stops the node's tasks and changes its id. That must not separate a service from its data, or
         // break a placement constraint.
@@ -89,9 +89,9 @@ public sealed interface RejoinAdmission {
         boolean leavingRaft =
                 Readmission.nodeStatus(world, nodeId).kind() == PeerReply.NodeStatus.Kind.MANAGER_NOT_IN_RAFT;
         if (leavingRaft || demotionPlan instanceof Plan.Act || demotionPlan instanceof Plan.Wait) {
-            return new Refused(Reason.CHANGE_IN_PROGRESS, "the former entry leaves raft first");
+            return new Refused(Reason.CHANGE_IN_PROGRESS, "the old node entry must leave Raft first");
         }
         String quorum = Quorum.ofReachable(world.managers()).describe();
-        return new Refused(Reason.WOULD_LOSE_QUORUM, quorum + "; docker node demote " + nodeId + " first");
+        return new Refused(Reason.WOULD_LOSE_QUORUM, quorum + "; first run sudo docker node demote " + nodeId);
     }
 }

@@ -21,7 +21,7 @@ public record AllowedAddress(String address, int routerId, long generation) {
     public AllowedAddress {
         address = InetAddress.ofLiteral(address).getHostAddress();
         if (routerId < 1 || routerId > 255 || generation < 1) {
-            throw new IllegalArgumentException("an allowed address's router id or generation is invalid");
+            throw new IllegalArgumentException("the virtual router ID or generation of a service VIP is invalid");
         }
     }
 

@@ -12,7 +12,7 @@ import java.time.Instant;
 public record ForeignForce(String host, long epochSecond) {
     public ForeignForce {
         if (host.length() > 255 || epochSecond < 0 || epochSecond > Instant.MAX.getEpochSecond()) {
-            throw new IllegalArgumentException("the host or the time of a force is out of range");
+            throw new IllegalArgumentException("the host name or time of a forced recovery is out of range");
         }
     }
 
@@ -21,6 +21,6 @@ public record ForeignForce(String host, long epochSecond) {
     }
 
     public String describe() {
-        return "somebody else forced a new cluster on " + host + ", noticed at " + noticedAt();
+        return "a new cluster was forced on " + host + " without Holdfast (detected at " + noticedAt() + ")";
     }
 }

@@ -30,8 +30,8 @@ public sealed interface PeerReply {
         return switch (this) {
             case Refused(String reason, Optional<String> detail) ->
                 detail.map(text -> reason + ", " + text).orElse(reason);
-            case NoAnswer(String detail) -> "no answer, " + detail;
-            default -> "unexpected answer";
+            case NoAnswer(String detail) -> "no response, " + detail;
+            default -> "unexpected response";
         };
     }
 

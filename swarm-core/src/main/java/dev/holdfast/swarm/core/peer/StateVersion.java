@@ -17,7 +17,7 @@ public record StateVersion(long epoch, long index) implements Comparable<StateVe
 
     public StateVersion {
         if (epoch < 0 || index < 0) {
-            throw new IllegalArgumentException("epoch and index are 0 or more, not " + epoch + " and " + index);
+            throw new IllegalArgumentException("epoch and index must not be negative, but are " + epoch + " and " + index);
         }
     }
 

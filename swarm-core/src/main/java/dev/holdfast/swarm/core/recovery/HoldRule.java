@@ -117,22 +117,22 @@ public final class HoldRule implements Rule {
             return Optional.empty();
         }
         if (!node.isActive()) {
-            return Optional.of("an operator has paused the node, so it would start no new task");
+            return Optional.of("an operator has paused the node, so it would not start any new tasks");
         }
         // The gate would also stop this drain, but would not tell the operator how to end the pause.
         if (hold.reason() == HoldReason.OLD_TASKS_RUNNING && !world.policy().repairsAutomatically()) {
-            return Optional.of("the policy " + world.policy().label() + " does not allow it to stop tasks");
+            return Optional.of("the " + world.policy().label() + " policy does not allow Holdfast to stop tasks");
         }
         if (hold.reason() == HoldReason.RESTART_NEEDED
                 && Recovery.countDrainsForRestart(node, world) >= Recovery.MAX_ATTEMPTS) {
-            return Optional.of(Recovery.MAX_ATTEMPTS + " earlier drains have not helped");
+            return Optional.of(Recovery.MAX_ATTEMPTS + " earlier drains did not fix the problem");
         }
         Set<String> runningServices =
                 runningTasks(node, world).map(SwarmTask::serviceId).collect(Collectors.toSet());
         return world.workload().stream()
                 .flatMap(workload -> workload.services().stream())
                 .filter(service -> service.oneShot() && runningServices.contains(service.id()))
-                .map(service -> "a drain would end " + service.name() + ", whose restart policy is none")
+                .map(service -> "a drain would permanently stop " + service.name() + ", whose restart policy is none")
                 .findFirst()
                 // A drain stops the same tasks as leaving the Swarm would, so the same check of their data applies.
                 .or(() -> DataSafety.checkLeave(world, node.id())
@@ -161,8 +161,8 @@ public final class HoldRule implements Rule {
 
     private static String describeManualRepair(Hold hold, SwarmNode node) {
         return hold.reason() == HoldReason.RESTART_NEEDED
-                ? "run systemctl restart docker on " + node.name() + ", which is cut off from the overlay networks"
-                : node.name() + " stays paused until you run docker stop there on the container of the global service"
+                ? "run sudo systemctl restart docker on " + node.name() + ", which is isolated from the overlay networks"
+                : node.name() + " stays paused until you use docker stop on that host to stop the container of the global service"
                         + " that was updated during the pause";
     }
 

@@ -369,9 +369,9 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         Optional<String> obstacle =
                 world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::restartObstacle);
         if (world.config().heal().restartCommand().isEmpty()) {
-            obstacle = Optional.of("swarm.heal.restart-docker names no command");
+            obstacle = Optional.of("no command is set in swarm.heal.restart-docker");
         } else if (world.cluster().filter(ClusterFacts::autolock).isPresent()) {
-            obstacle = Optional.of("it would start locked");
+            obstacle = Optional.of("autolock is enabled, so the Swarm would be locked after the restart");
         }
         return obstacle;
     }

@@ -41,7 +41,7 @@ public final class StartServiceRule implements Rule {
         }
         if (Recovery.isInProgress(world)) {
             // The recovery may still drain this node or restart Docker, which would stop the service again.
-            return new Plan.Wait(Reason.STALE_EVIDENCE, "the heal has not ended", world.now());
+            return new Plan.Wait(Reason.STALE_EVIDENCE, "the recovery is still in progress", world.now());
         }
         var tasksOf = SwarmTask.byService(workload.tasks());
         List<Plan.Act> actions = new ArrayList<>();

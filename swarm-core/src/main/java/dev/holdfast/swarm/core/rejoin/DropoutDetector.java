@@ -115,7 +115,7 @@ record DropoutDetector(
             case INACTIVE ->
                 world.persistentState().nodeRoles().ownNode().isEmpty()
                         ? new Stay(new Plan.Nothing(Reason.NEVER_A_MANAGER))
-                        : nothingToDo(Reason.REMOVED_BY_OPERATOR, "in no swarm");
+                        : nothingToDo(Reason.REMOVED_BY_OPERATOR, "it is not part of a Swarm");
             case WORKER, BROKEN -> verdictForStoppedManager(decidingAgents);
             case ELECTING, NO_LEADER, HAS_LEADER -> verdictForRunningManager(decidingAgents);
         };
@@ -197,14 +197,14 @@ record DropoutDetector(
                 if (forcedSince && !status.demoted()) {
                     yield new MustRejoin(Reason.EVICTED, peer.agent());
                 }
-                yield nothingToDo(Reason.REMOVED_BY_OPERATOR, "no longer listed, " + describeSource(peer));
+                yield nothingToDo(Reason.REMOVED_BY_OPERATOR, "it is no longer listed, " + describeSource(peer));
             }
             case UNREACHABLE -> {
                 // A broken node cannot start Raft again. Any other node may be about to do so.
                 if (broken) {
                     yield new MustRejoin(Reason.ERROR, peer.agent());
                 }
-                yield new Stay(new Plan.Wait(Reason.GRACE, "raft still counts this node", world.now()));
+                yield new Stay(new Plan.Wait(Reason.GRACE, "this node is still a Raft member", world.now()));
             }
         };
     }
@@ -228,13 +228,13 @@ record DropoutDetector(
             return cutOffByNewAddress ? new MustRejoin(Reason.ADDRESS_CHANGED, peer.agent()) : notReady();
         }
         if (peerEpoch < ownEpoch) {
-            return nothingToDo(Reason.NOTHING_TO_REPAIR, peer.agent() + " has an older copy");
+            return nothingToDo(Reason.NOTHING_TO_REPAIR, peer.agent() + " has older Swarm state");
         }
         // Both sides have a leader and the same epoch. Unless that epoch is 0, two hosts have forced independently.
         if (ownEpoch > 0 && losesTieBreak(peer, status)) {
             return new MustRejoin(Reason.SPLIT_BRAIN_BOTH_FORCED, peer.agent());
         }
-        return refuse(Reason.SPLIT_BRAIN_TIED, "the other one is that of " + peer.agent());
+        return refuse(Reason.SPLIT_BRAIN_TIED, peer.agent() + " is on the other side");
     }
 
     /** Gives up an older fork. A working quorum of several managers is given up only with {@code rejoin = force}. */
@@ -244,7 +244,7 @@ record DropoutDetector(
         boolean isWorkingQuorum = world.hasLeader() && managers > 1;
         if (isWorkingQuorum && world.config().heal().rejoin() != HealConfig.RejoinMode.FORCE) {
             return refuse(
-                    Reason.SPLIT_BRAIN_HAS_QUORUM, managers + " managers; a newer copy is there, " + describeSource(peer));
+                    Reason.SPLIT_BRAIN_HAS_QUORUM, managers + " managers; newer state exists, " + describeSource(peer));
         }
         return new MustRejoin(Reason.SPLIT_BRAIN_STALE, peer.agent());
     }
@@ -277,6 +277,6 @@ record DropoutDetector(
 
     /** Names the agent that a statement comes from, because this host cannot verify the statement. */
     private static String describeSource(AgentReport peer) {
-        return "as " + peer.agent() + " says";
+        return "according to " + peer.agent();
     }
 }

@@ -75,12 +75,12 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         // A broken daemon may report no node id, so only the journal shows whether it has left.
         boolean hasOldNodeId = snapshot.isOwnNode(leave.formerNode().id());
         if (hasOldNodeId || (state == SwarmState.BROKEN && !surelyLeft)) {
-            return step(new Operation.EndRejoin(), "it never left");
+            return step(new Operation.EndRejoin(), "the node never left the Swarm");
         }
         if (surelyLeft && (state == SwarmState.BROKEN || state == SwarmState.STARTING)) {
             // Docker keeps trying to join after the API call has returned. If it gives up, it stays in this state
             // until the join is aborted. The grace period of the abort leaves a slow join time to succeed.
-            return step(new Operation.AbortJoin(), "Docker has not joined");
+            return step(new Operation.AbortJoin(), "Docker did not complete the join");
         }
         return planStepAfterJoin(snapshot);
     }
@@ -99,9 +99,9 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         }
 
         if (pending == null && hasJoined) {
-            return step(new Operation.EndRejoin(), "it has joined again");
+            return step(new Operation.EndRejoin(), "the node has rejoined");
         }
-        return new Plan.Wait(Reason.REJOINING, "until Docker has left or joined", world.now());
+        return new Plan.Wait(Reason.REJOINING, "waiting for Docker to leave or join", world.now());
     }
 
     /**
@@ -157,7 +157,7 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         boolean hasPeerChannel = world.peers().memberCount() != 0;
         if (!hasPeerChannel) {
             return new Plan.Refuse(
-                    Reason.PEER_CHANNEL_MISSING, "this node has left its swarm and can't ask where to join");
+                    Reason.PEER_CHANNEL_MISSING, "this node has left the Swarm and cannot ask which manager to join");
         }
         // While an old task still runs, its replacement would start beside it on the same volume.
         Optional<TaskContainer> oldTask = world.containers().stream()
@@ -179,7 +179,7 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         boolean wasTried = completedAttempts(Action.STOP_CONTAINER)
                 .anyMatch(entry -> entry.operation().equals(stop));
         return wasTried || agentsToJoinThrough().isEmpty()
-                ? new Plan.Refuse(Reason.JOIN_AWAITS_OLD_TASKS, "if it does not end: docker stop " + task.containerId())
+                ? new Plan.Refuse(Reason.JOIN_AWAITS_OLD_TASKS, "if the task keeps running, run sudo docker stop " + task.containerId())
                 : new Plan.Act(stop, Reason.JOIN_AWAITS_OLD_TASKS, RequiredPolicy.ANY, task.service());
     }
 

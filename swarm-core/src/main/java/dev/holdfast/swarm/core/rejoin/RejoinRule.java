@@ -153,7 +153,7 @@ public final class RejoinRule implements Rule {
             return new Plan.Act(
                     new Operation.Leave(ownNode, setup, highestEpoch), dropout.cause(), RequiredPolicy.AT_LEAST_MANUAL);
         }
-        return new Plan.Refuse(Reason.CALL_FAILED, "list the containers; " + reply.describe());
+        return new Plan.Refuse(Reason.CALL_FAILED, "cannot list the containers: " + reply.describe());
     }
 
     /**
@@ -181,7 +181,7 @@ public final class RejoinRule implements Rule {
                 || !(reply instanceof PeerReply.Inventory(Optional<String> clusterId, SwarmInventory remoteObjects))
                 || !clusterId.equals(ownNode.clusterId())) {
             return Optional.of(new Plan.Refuse(
-                    Reason.INVENTORY_UNKNOWN, "a copy has no leader, does not answer, or holds too much to compare"));
+                    Reason.INVENTORY_UNKNOWN, "one side has no leader, is not responding, or has too many objects to compare"));
         }
         // An older state only has to be contained in the newer one. Two states of the same epoch must not differ.
         boolean localIsOlder = dropout.cause() == Reason.SPLIT_BRAIN_STALE;
@@ -307,7 +307,7 @@ public final class RejoinRule implements Rule {
         }
         Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
         if (workload == null) {
-            return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "the services are not listed yet", world.now()));
+            return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "the services have not been listed yet", world.now()));
         }
         List<String> constrained = workload.services().stream()
                 .filter(service -> service.wantsTasks() && requiresNodeId(service, nodeId))
@@ -317,7 +317,7 @@ public final class RejoinRule implements Rule {
             return DataSafety.checkLeave(world, nodeId);
         }
         String detail = Excerpt.join(", ", constrained)
-                + " is pinned to this node's id, which a rejoin changes; use a node.hostname constraint instead";
+                + " is pinned to this node's ID, which a rejoin changes; use a node.hostname constraint instead";
         return Optional.of(new Plan.Refuse(Reason.REJOIN_REJECTED, detail));
     }
 

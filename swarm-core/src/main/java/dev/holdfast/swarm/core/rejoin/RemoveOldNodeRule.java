@@ -99,7 +99,7 @@ public final class RemoveOldNodeRule implements Rule {
         if (successor == null) {
             return Plan.nothingToDo();
         }
-        String detail = node.name() + ", " + node.id() + ", is now " + successor.id();
+        String detail = node.name() + " was node " + node.id() + " and is now node " + successor.id();
         return switch (node.membership()) {
             case MANAGER ->
                 waitForStableMembership(world).orElseGet(() -> planDemotion(world, node, Reason.STALE_NODE_ENTRY, detail));
@@ -131,7 +131,7 @@ public final class RemoveOldNodeRule implements Rule {
         // A manual join does not copy the labels, and the old entry is their only record.
         return new Plan.Refuse(
                 Reason.LABELS_WOULD_BE_LOST,
-                detail + "; copy them with docker node update --label-add, or run docker node rm " + node.id());
+                detail + "; copy the labels with sudo docker node update --label-add, or discard them with sudo docker node rm " + node.id());
     }
 
     /** Returns whether this host cleans up: it is MASTER, or it is the leader and no MASTER is a working manager. */

@@ -5,14 +5,14 @@ import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Optional;
 import java.util.Set;
 
-/** Words the healer's decisions for the log, which should read as a short story of what it did and why. */
+/** Formats the healer's decisions for the log, so that the log shows what it did and why. */
 public final class PlanLog {
 
     private static final Set<Reason> ROUTINE_WAITS = Set.of(Reason.STALE_EVIDENCE, Reason.GRACE, Reason.RECOVERING);
 
     private PlanLog() {}
 
-    /** Returns the line for a rule's new plan, or empty if that is no news: the rule is idle or waits as it always does. */
+    /** Returns the line for a rule's new plan, or empty if the rule is idle or in a routine wait. */
     public static Optional<String> lineFor(Rules rule, Plan plan) {
         if (plan instanceof Plan.Nothing || (plan instanceof Plan.Wait && ROUTINE_WAITS.contains(plan.reason()))) {
             return Optional.empty();

@@ -199,7 +199,7 @@ public record ActionHistory(List<Entry> entries) {
         // Interrupted attempts count too, so that the limit also holds for an agent in a crash loop.
         if (attemptsNewestFirst.stream().filter(Entry::wasExecuted).count() >= limit.perHour()) {
             return Optional.of(new Plan.Refuse(
-                    Reason.LIMIT_REACHED, operation.action().label() + ", " + limit.perHour() + " times"));
+                    Reason.LIMIT_REACHED, operation.action().label() + " has run " + limit.perHour() + " times"));
         }
         if (attemptsNewestFirst.isEmpty()) {
             return Optional.empty();

@@ -115,12 +115,12 @@ public record KnownPeers(
                 return Optional.of("was shut down");
             }
             if (explainsLeaderLoss(handedOverAt, leaderLostAt)) {
-                return Optional.of("has handed its address over");
+                return Optional.of("has handed over its VIP");
             }
             boolean restartsDocker =
                     dockerDownSince.isPresent() && dockerDownSince.get().isYoungerThan(DOCKER_RESTART_TIME, now);
             if (restartsDocker && reportedAt.isYoungerThan(SwarmSnapshot.MAX_AGE, now)) {
-                return Optional.of("restarts its Docker; the agent waits at most three minutes for that");
+                return Optional.of("is restarting Docker, which may take up to three minutes");
             }
             return Optional.empty();
         }

@@ -34,8 +34,8 @@ public record LocalFacts(
     /** A change of this host's address. The Swarm still uses the old address. */
     public record AddressChange(InetAddress oldAddress, InetAddress newAddress, String interfaceName) {
         public String describe() {
-            return oldAddress.getHostAddress() + " is gone, it has " + newAddress.getHostAddress()
-                    + "; if only a VPN or a second card is down, bring that up and change nothing else";
+            return oldAddress.getHostAddress() + " has been replaced by " + newAddress.getHostAddress()
+                    + "; if a VPN or a second interface is merely down, bring it up and change nothing else";
         }
     }
 

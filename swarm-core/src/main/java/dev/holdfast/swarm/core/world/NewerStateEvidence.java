@@ -26,8 +26,8 @@ public record NewerStateEvidence(String agent, Kind kind) {
 
     public String describe() {
         return switch (kind) {
-            case LATER_FORCE -> agent + " has healed it";
-            case STATE_DISCARDED -> "a newer leader has made " + agent + " drop its copy";
+            case LATER_FORCE -> agent + " has since forced a new cluster";
+            case STATE_DISCARDED -> "a newer leader has made " + agent + " discard its Swarm state";
         };
     }
 

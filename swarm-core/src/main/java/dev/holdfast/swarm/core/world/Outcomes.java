@@ -40,7 +40,7 @@ public final class Outcomes {
             boolean isOpen = entry.wasExecuted() && !entry.succeeded() && isRecent(entry, world);
             Result result = isOpen ? findResult(entry, world) : entry.result();
             if (result != entry.result()) {
-                history = history.with(entry.end(result, "as Docker's state shows", entry.endedAt()));
+                history = history.with(entry.end(result, "inferred from Docker's state", entry.endedAt()));
             }
         }
         return history;

@@ -763,8 +763,8 @@ class AddressPolicyTest {
                         FindingCode.VIP_CLAIMED_TWICE,
                         VIP,
                         "dns and web claim 10.0.0.70 but publish different ports",
-                        "Clients reach only those on the host that holds it.",
-                        List.of("Publish the same ports, or give each service its own address.")));
+                        "Clients can reach only the services that run on the host that owns the VIP.",
+                        List.of("Publish the same ports on all of these services, or give each one its own VIP in its holdfast.address label.")));
     }
 
     @Test
@@ -930,7 +930,7 @@ class AddressPolicyTest {
             a.rulesGone = true;
 
             assertThat(runSeconds(3)).containsExactly(OUTDONE, FIT, FIT);
-            assertThat(a.assessment().explanation()).isEqualTo("Docker's firewall rules are gone for port 80");
+            assertThat(a.assessment().explanation()).isEqualTo("Docker's firewall rules are missing for port 80");
             assertThat(findings())
                     .containsExactly("error: Docker's firewall rules are gone on host1."
                             + " Seen: port 80 of web on host1 accepts connections, but passes none on."
@@ -1204,9 +1204,9 @@ class AddressPolicyTest {
 
             assertThat(findings())
                     .containsExactly(
-                            "error: Docker's network ingress uses 10.0.0.0/24, as your own network does."
-                                    + " A port in the ingress mesh can't answer clients with such an address."
-                                    + " | sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each port of web");
+                            "error: Docker network ingress (10.0.0.0/24) overlaps with the hosts' own network."
+                                    + " Clients in that address range cannot use ports that are published through the ingress routing mesh."
+                                    + " | sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each ingress port of web");
         }
     }
 }

@@ -59,10 +59,10 @@ class SubnetOverlapTest {
                         .getFirst()
                         .remedy())
                 .containsExactly(
-                        "sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each port of web",
+                        "sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each ingress port of web",
                         "sudo docker network rm ingress",
                         "sudo docker network create --driver overlay --ingress --subnet 172.31.255.0/24 ingress"
-                                + "   # repeat it if the old one is not gone yet",
+                                + "   # retry if the old network still exists",
                         "sudo docker service update --publish-add PORT:TARGET_PORT SERVICE   # or deploy the stacks again");
     }
 }

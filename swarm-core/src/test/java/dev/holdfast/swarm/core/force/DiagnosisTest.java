@@ -30,15 +30,15 @@ class DiagnosisTest {
 
     // These messages contain the original errors of Docker 20.10.24.
     private static final String EXPIRED_CERTIFICATE =
-            "Docker says 'error' but has no node id: error while loading TLS certificate in"
+            "Docker reports the state 'error' but no node ID: error while loading TLS certificate in"
                     + " /data/swarm/certificates/swarm-node.crt: certificate (1 - m1) not valid after Thu, 19 Nov 2026"
                     + " 16:53:18 UTC, and it is currently Fri, 18 Dec 2026 16:53:23 UTC: x509: certificate has expired or"
                     + " is not yet valid: ";
     private static final String DAMAGED_LOG =
-            "Docker says 'error' but has no node id: manager stopped: can't initialize raft node: irreparable WAL"
+            "Docker reports the state 'error' but no node ID: manager stopped: can't initialize raft node: irreparable WAL"
                     + " error: walpb: crc mismatch";
     private static final String UNREACHABLE_ADDRESS =
-            "Docker says 'error' but has no node id: manager stopped: can't initialize raft node: rpc error: code"
+            "Docker reports the state 'error' but no node ID: manager stopped: can't initialize raft node: rpc error: code"
                     + " = Unknown desc = could not connect to prospective new cluster member using its advertised address:"
                     + " rpc error";
     private static final String RAFT_PANIC =
@@ -256,17 +256,17 @@ class DiagnosisTest {
     void recommendsForceForExpiredCertificateIfNoLeaderExists() {
         assertThat(commands(broken(EXPIRED_CERTIFICATE), manager()))
                 .containsSubsequence(
-                        "systemctl stop docker.socket docker",
-                        "cp -a /data/swarm /data/swarm.before",
-                        "rm /data/swarm/docker-state.json",
-                        "systemctl start docker",
-                        "docker swarm init --force-new-cluster --advertise-addr 10.0.0.1");
+                        "sudo systemctl stop docker.socket docker",
+                        "sudo cp -a /data/swarm /data/swarm.before",
+                        "sudo rm /data/swarm/docker-state.json",
+                        "sudo systemctl start docker",
+                        "sudo docker swarm init --force-new-cluster --advertise-addr 10.0.0.1");
     }
 
     @Test
     void recommendsRejoinInsteadOfForceIfLeaderExists() {
         assertThat(commands(broken(EXPIRED_CERTIFICATE), manager().withLeaderAt("b")))
-                .contains("docker swarm leave --force", "docker node demote m1")
+                .contains("sudo docker swarm leave --force", "sudo docker node demote m1")
                 .noneMatch(step -> step.contains("--force-new-cluster"))
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.1 "));
     }
@@ -281,20 +281,20 @@ class DiagnosisTest {
     @Test
     void recommendsRestoringOldAddressIfNoLeaderExists() {
         assertThat(commands(leaderless(), manager().withNewAddress()))
-                .containsExactly("ip addr add 10.0.0.1/24 dev eth0", "docker node ls");
+                .containsExactly("sudo ip addr add 10.0.0.1/24 dev eth0", "sudo docker node ls");
     }
 
     @Test
     void recommendsThatWorkerRejoinsAsWorker() {
         assertThat(commands(runningAsWorker("w1"), worker().withLeaderAt("b").withNewAddress()))
-                .contains("docker swarm join-token worker", "docker node rm w1")
+                .contains("sudo docker swarm join-token worker", "sudo docker node rm w1")
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.99 "));
     }
 
     @Test
     void startsWithAdviceForWorkersIfRoleIsUnknown() {
         assertThat(diagnose(broken(EXPIRED_CERTIFICATE), unknownRole()).steps().getFirst())
-                .contains("this is a worker: skip the other steps", "join-token worker");
+                .contains("the node is a worker: skip the other steps", "join-token worker");
     }
 
     @Test
@@ -307,13 +307,13 @@ class DiagnosisTest {
     @Test
     void doesNotRecommendForceIfAnotherManagerMayHaveNewerState() {
         assertThat(commands(broken(EXPIRED_CERTIFICATE), manager().withNewerStateAt("b")))
-                .containsExactly("ls /data/swarm/raft", "holdfast status");
+                .containsExactly("sudo ls /data/swarm/raft", "holdfast status");
     }
 
     @Test
     void doesNotAssumeSingleManagerIfManagersAreUnknown() {
         assertThat(commands(broken(EXPIRED_CERTIFICATE), unknownRole()))
-                .containsSubsequence("docker node ls", "systemctl stop docker.socket docker");
+                .containsSubsequence("sudo docker node ls", "sudo systemctl stop docker.socket docker");
     }
 
     @Test
@@ -325,7 +325,7 @@ class DiagnosisTest {
     @Test
     void readsLabelsBeforeRemovingOldNode() {
         assertThat(commands(broken(EXPIRED_CERTIFICATE), manager().withLeaderAt("b")))
-                .containsSubsequence("docker node inspect --pretty m1", "docker node rm m1");
+                .containsSubsequence("sudo docker node inspect --pretty m1", "sudo docker node rm m1");
     }
 
     @Test

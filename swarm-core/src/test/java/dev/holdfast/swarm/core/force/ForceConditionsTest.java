@@ -131,7 +131,7 @@ class ForceConditionsTest {
         cluster.loseHosts(2);
         cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.ADDRESS_CHANGED);
         assertThat(Diagnosis.find(cluster.host1.world()).orElseThrow().steps().getFirst())
-                .startsWith("ip addr add 10.0.0.1/24 dev eth0");
+                .startsWith("sudo ip addr add 10.0.0.1/24 dev eth0");
 
         cluster.host1.addressChange = Optional.empty();
         cluster.host1.assertForcesWithin(ROUND);

@@ -92,7 +92,7 @@ class RaftStateIsNewestTest {
 
         cluster.loseHosts(2);
         cluster.assertWaitsAfter(PATIENCE.minusMinutes(1), Reason.NEWER_STATE_UNREACHABLE);
-        assertThat(cluster.host1.plan.detail().orElseThrow()).contains("a2 has healed");
+        assertThat(cluster.host1.plan.detail().orElseThrow()).contains("a2 has since forced a new cluster");
 
         cluster.runSeconds(100);
         assertThat(cluster.hostsThatForced()).containsExactly(1, 2);

@@ -284,8 +284,8 @@ class NodeReturnTest {
         assertThat(host.runSeconds(600).actionLog()).isEqualTo("pause host4");
         assertThat(host.builder.plan(Rules.HOLD).explanation())
                 .isEqualTo(
-                        "a node needs to be drained, but Holdfast cannot do that safely (a drain would end job, whose restart policy is none;"
-                                + " host4 stays paused until you run docker stop there on the container of the global service that was updated during the pause)");
+                        "a node needs to be drained, but Holdfast cannot do that safely (a drain would permanently stop job, whose restart policy is none;"
+                                + " host4 stays paused until you use docker stop on that host to stop the container of the global service that was updated during the pause)");
         assertThat(endOldTask().runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
     }
 
@@ -299,8 +299,8 @@ class NodeReturnTest {
         assertThat(findings(FindingCode.REPAIR_BLOCKED)).hasSize(1);
         assertThat(host.builder.plan(Rules.HOLD).explanation())
                 .isEqualTo(
-                        "a node needs to be drained, but Holdfast cannot do that safely (the policy observe does not allow it to stop tasks;"
-                                + " host4 stays paused until you run docker stop there on the container of the global service that was updated during the pause)");
+                        "a node needs to be drained, but Holdfast cannot do that safely (the observe policy does not allow Holdfast to stop tasks;"
+                                + " host4 stays paused until you use docker stop on that host to stop the container of the global service that was updated during the pause)");
         assertThat(endOldTask().runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
     }
 
@@ -722,7 +722,7 @@ class NodeReturnTest {
             assertThat(finding.remedy())
                     .containsExactly(
                             "docker kill 0123456789ab   # on host1; do not use docker stop, because a clean shutdown writes to the volume",
-                            "Check that service's log and its latest writes. If they are damaged, restore a backup.");
+                            "Check the service's log and verify its most recent writes. If the data is damaged, restore a backup.");
         });
     }
 

@@ -177,7 +177,7 @@ class ServiceFindingsTest {
     void reportsOnMasterIfHostModePortIsServedOnlyElsewhere() {
         host.builder.becomeMaster();
         deployDbOnHost3(81, /* ingress= */ false, ANY_NODE);
-        assertThat(findingsText()).contains("port 81 of db answers only on host3");
+        assertThat(findingsText()).contains("port 81 of db is published only on host3");
     }
 
     @Test

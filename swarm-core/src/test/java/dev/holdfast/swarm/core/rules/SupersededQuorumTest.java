@@ -44,7 +44,7 @@ class SupersededQuorumTest {
             List.of(new DroppedChange(DroppedChange.Kind.SECRET, "key", DroppedChange.ChangeType.CREATED));
 
     /** The start of the warning, as a regular expression. */
-    private static final String SUPERSEDED = "A living quorum was overruled";
+    private static final String SUPERSEDED = "The Swarm had a split-brain";
 
     private static final String NO_WARNING = "";
 
@@ -102,7 +102,7 @@ class SupersededQuorumTest {
     void warnsEvenIfNoChangeWasDropped() {
         builder.runSeconds(WORKING_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 40);
-        assertWarningEverywhere(SUPERSEDED + ". host3 .* No change of theirs is missing.");
+        assertWarningEverywhere(SUPERSEDED + ". host3 .* Holdfast found no missing changes, but its record can be incomplete.");
     }
 
     @Test
@@ -111,7 +111,7 @@ class SupersededQuorumTest {
         builder.runSeconds(WORKING_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 40);
         assertWarningEverywhere(
-                "Changes .* host3 forced while the other managers had a leader.* dropped: secret key \\(created\\).");
+                "A forced recovery .* host3 forced a new cluster while the other managers still had a leader.* discarded these changes: secret key \\(created\\).");
     }
 
     @Test
@@ -146,7 +146,7 @@ class SupersededQuorumTest {
         workThenPowerOff(WORKING_SECONDS, OFF_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 500);
         assertWarningEverywhere(
-                "Changes to the Swarm were lost in a repair. host3 forced with an older copy.* secret key.*");
+                "A forced recovery discarded changes to the Swarm. host3 forced a new cluster from outdated.* secret key.*");
     }
 
     @Test

@@ -64,7 +64,7 @@ class KnownPeersTest {
     void treatsHandOverAsPlannedUntilItExpiresOrIsUndone() {
         KnownPeers.Peer peer = HEALTHY_PEER.withHandOver(START);
         Timestamp unrelatedLeaderLoss = START.plus(MAX_SHUTDOWN_TIME.plusMinutes(1));
-        assertThat(plannedOutage(peer, START)).contains("has handed its address over");
+        assertThat(plannedOutage(peer, START)).contains("has handed over its VIP");
         assertThat(peer.describePlannedOutage(unrelatedLeaderLoss, START)).isEmpty();
         assertThat(plannedOutage(peer.withoutHandOver(), START)).isEmpty();
     }
@@ -77,8 +77,8 @@ class KnownPeersTest {
         Timestamp restartOverdue = START.plus(DOCKER_RESTART_TIME);
         KnownPeers.Peer stillDown = down.withReport(report(SwarmState.DOCKER_DOWN), restartOverdue);
 
-        assertThat(plannedOutage(down, START).orElseThrow()).startsWith("restarts its Docker");
-        assertThat(plannedOutage(hanging, START).orElseThrow()).startsWith("restarts its Docker");
+        assertThat(plannedOutage(down, START).orElseThrow()).startsWith("is restarting Docker");
+        assertThat(plannedOutage(hanging, START).orElseThrow()).startsWith("is restarting Docker");
         assertThat(plannedOutage(restarted, START)).isEmpty();
         assertThat(plannedOutage(stillDown, restartOverdue)).isEmpty();
     }
