@@ -176,7 +176,6 @@ public final class HostFindings {
     }
 
     private void checkInstance(InstanceStatus vrrp, List<TrackerEffect> trackers) {
-        checkAddressConflicts(vrrp);
         if (vrrp.state() == VrrpState.FAULT) {
             addFault(vrrp, trackers);
         }
@@ -190,6 +189,8 @@ public final class HostFindings {
                 .filter(sender -> !isRewrittenByNat(sender) && sender.reason() != RejectReason.HMAC_STALE)
                 .findFirst()
                 .ifPresent(sender -> addRefusedAdverts(vrrp.spec(), sender));
+        // Rejected advertisements, as with a wrong token, are the likely cause of a conflict, so they are listed first.
+        checkAddressConflicts(vrrp);
         if (vrrp.clock().isPresent()) {
             String title = "The clocks of " + status.node() + " and another host differ";
             add(
@@ -237,7 +238,7 @@ public final class HostFindings {
         add(
                 FindingCode.ADVERTISEMENTS_REJECTED,
                 spec.name(),
-                status.node() + " is rejecting VRRP advertisements for " + summarize(spec.addresses()),
+                "VRRP advertisements for " + summarize(spec.addresses()) + " are being rejected",
                 detail,
                 remedy);
     }
