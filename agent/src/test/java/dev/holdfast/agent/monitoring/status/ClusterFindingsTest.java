@@ -226,7 +226,7 @@ class ClusterFindingsTest {
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .extracting(Finding::text)
                 .contains(
-                        "No other host is ready to take over 10.0.0.70 and 1 more. 2 of 3 hosts are not available, although an unreachable host that still runs keepalived could take over.");
+                        "No other host is ready to take over 10.0.0.70 and 1 more. 2 of 3 hosts are unavailable, although an unreachable host that still runs keepalived could take over.");
         assertThat(ClusterStatusText.format(
                         Reports.cluster(cluster, NOW), /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC)))
                 .startsWith("2 of 3 hosts are down. Switch on b and c.")
@@ -295,7 +295,7 @@ class ClusterFindingsTest {
 
         assertThat(Reports.cluster(cluster, NOW).findings())
                 .extracting(Finding::text)
-                .anyMatch(text -> text.endsWith("unicast on a, multicast on b."));
+                .anyMatch(text -> text.endsWith("unicast is used on a, and multicast on b."));
     }
 
     @Test

@@ -229,7 +229,7 @@ class WhatIfTest {
                 /* attributes= */ Map.of(),
                 NO_RESOURCES);
         JsonNode forecast = forecast(List.of("eth1"), Optional.of(new Placements(List.of(worker), services)));
-        assertThat(text(forecast)).contains("web keeps running, with 1 of its 2 tasks");
+        assertThat(text(forecast)).contains("web keeps running with 1 of its 2 tasks");
     }
 
     @Test
