@@ -16,6 +16,9 @@ import java.util.regex.Pattern;
  * systemd-networkd.
  */
 final class SystemSettingsCheck {
+    private static final String PERSIST_HINT =
+            "   # also correct /etc/sysctl.conf or the file in /etc/sysctl.d that sets it, or it returns at the next boot";
+
     private static final Pattern KEEP_CONFIGURATION =
             Pattern.compile("(?m)^\\s*KeepConfiguration\\s*=\\s*(yes|true|on|1|static)\\s*$");
 
@@ -68,7 +71,7 @@ final class SystemSettingsCheck {
                             name,
                             "IPv6 is disabled on " + name,
                             spec.name() + " is an IPv6 instance, so it cannot run.",
-                            "sysctl -w " + key + "=0"))
+                            "sudo sysctl -w " + key + "=0" + PERSIST_HINT))
                     .toList();
         }
         List<Finding> findings = new ArrayList<>();
@@ -81,7 +84,7 @@ final class SystemSettingsCheck {
                         name,
                         "This host does not answer ARP requests for the VIPs of " + spec.name(),
                         key + " is set to 8, so clients cannot reach a VIP while this host owns it.",
-                        "sysctl -w " + key + "=0"));
+                        "sudo sysctl -w " + key + "=0" + PERSIST_HINT));
             }
         }
         return List.copyOf(findings);

@@ -153,7 +153,8 @@ class DoctorChecksTest {
         Map<String, String> kernel = Map.of("net.ipv4.conf.all.arp_ignore", "8", "net.ipv4.conf.eth0.arp_ignore", "1");
         assertThat(SystemSettingsCheck.checkSysctls(SPEC, key -> Optional.ofNullable(kernel.get(key))))
                 .extracting(finding -> String.join("\n", finding.remedy()))
-                .containsExactly("sysctl -w net.ipv4.conf.all.arp_ignore=0");
+                .containsExactly("sudo sysctl -w net.ipv4.conf.all.arp_ignore=0   # also correct /etc/sysctl.conf"
+                        + " or the file in /etc/sysctl.d that sets it, or it returns at the next boot");
         assertThat(SystemSettingsCheck.checkSysctls(SPEC, _ -> Optional.of("1")))
                 .isEmpty();
     }
@@ -165,7 +166,8 @@ class DoctorChecksTest {
                 .build();
         assertThat(SystemSettingsCheck.checkSysctls(vlan, _ -> Optional.of("8")))
                 .extracting(finding -> String.join("\n", finding.remedy()))
-                .contains("sysctl -w net.ipv4.conf.eth0/100.arp_ignore=0");
+                .contains("sudo sysctl -w net.ipv4.conf.eth0/100.arp_ignore=0   # also correct /etc/sysctl.conf"
+                        + " or the file in /etc/sysctl.d that sets it, or it returns at the next boot");
     }
 
     @ParameterizedTest
