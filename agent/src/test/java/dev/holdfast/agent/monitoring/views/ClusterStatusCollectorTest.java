@@ -100,7 +100,7 @@ class ClusterStatusCollectorTest {
     void rejectsReportThatDecompressesToTwentyMegabytes() {
         ObjectNode cluster = collectFromOnePeer("x".repeat(20 << 20));
 
-        assertThat(cluster.at("/agents/1/error").asText()).contains("more than 512 KB");
+        assertThat(cluster.at("/agents/1/error").asText()).contains("larger than 512 KB");
     }
 
     @Test
