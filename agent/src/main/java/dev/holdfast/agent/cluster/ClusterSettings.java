@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cluster;
 
+import dev.holdfast.agent.cluster.peers.ClusterIdentity;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.HostCommands;
@@ -86,7 +87,7 @@ public final class ClusterSettings {
     }
 
     private MemberList memberList() {
-        return config.peers().isEnabled() ? membership.loadFor(config.peers().secrets()) : MemberList.EMPTY;
+        return config.peers().isEnabled() ? membership.loadFor(ClusterIdentity.of(config)) : MemberList.EMPTY;
     }
 
     /** Changes a setting on all hosts. */

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.cluster;
 
 import dev.holdfast.agent.cluster.peers.ClusterAdverts;
+import dev.holdfast.agent.cluster.peers.ClusterIdentity;
 import dev.holdfast.agent.cluster.peers.LocalMember;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.cluster.peers.PeerMessenger;
@@ -102,7 +103,7 @@ public final class ClusterVrrpBridge implements LocalMember {
     /** Applies a configuration to the VRRP engine, after adding the signing keys, peers and service routers. */
     public synchronized void apply(HoldfastConfig newConfig, Duration timeout) {
         MemberList list = newConfig.peers().isEnabled()
-                ? membership.loadFor(newConfig.peers().secrets())
+                ? membership.loadFor(ClusterIdentity.of(newConfig))
                 : MemberList.EMPTY;
         EngineSpec spec = newConfig.peers().isEnabled()
                 ? ClusterAdverts.engineSpec(newConfig, list)

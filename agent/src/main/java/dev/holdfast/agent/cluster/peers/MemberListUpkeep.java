@@ -3,9 +3,7 @@ package dev.holdfast.agent.cluster.peers;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Keeps this host and the {@link MemberList} consistent with each other: applies the list to VRRP, publishes this
@@ -20,10 +18,10 @@ record MemberListUpkeep(Membership membership, PeerReports reports, LocalMember 
      * @param routers the other hosts that are known to take part in VRRP
      */
     void run(PeerSettings settings, Set<String> connectedAgents, Set<InetAddress> routers) {
-        Set<InetAddress> seeds = settings.config().seeds().stream()
-                .map(InetSocketAddress::getAddress)
-                .collect(Collectors.toSet());
-        Membership.NetworkView network = new Membership.NetworkView(settings.node(), connectedAgents, routers, seeds);
+        ClusterIdentity cluster = settings.cluster();
+        membership.recordVips(cluster.vips());
+        Membership.NetworkView network =
+                new Membership.NetworkView(settings.node(), connectedAgents, routers, cluster.seeds());
         MemberList list = membership.list();
 
         MemberList.Signing signing = chooseSigningStage(settings, list);

@@ -47,6 +47,9 @@ import org.slf4j.LoggerFactory;
  *       entry from it.
  * </ol>
  *
+ * <p>An operator may also replace the token in a single step. The agent then forgets the members, but keeps the
+ * settings and the service VIPs, unless the host has moved to a different cluster. See {@link #loadFor}.
+ *
  * <p>This object's lock guards all mutable fields. Only {@link #list()} and {@link #isInSyncWith} read without it.
  */
 public final class Membership {
@@ -68,6 +71,9 @@ public final class Membership {
 
     /** The ids of the tokens that the configuration accepted in the past, but no longer does. */
     private final Set<String> retiredTokenIds = new HashSet<>();
+
+    /** The VIPs of the cluster that the list belongs to. */
+    private Set<String> vips = Set.of();
 
     /** The members that have connected since the channel opened, which proves that they have an accepted token. */
     private final Set<String> verifiedMembers = new HashSet<>();
@@ -123,34 +129,70 @@ public final class Membership {
     }
 
     /** The content of the state file. */
-    record SavedState(Set<String> tokenIds, Set<String> retiredTokenIds, MemberList list) {}
+    record SavedState(Set<String> tokenIds, Set<String> retiredTokenIds, Set<String> vips, MemberList list) {}
 
     /**
-     * Returns the list, and loads it from disk on the first call. Returns an empty list if it was written under none
-     * of these secrets, so that a host never carries its list into another cluster.
+     * Returns the part of the list that is valid for this cluster, and loads the list from disk on the first call.
+     *
+     * <p>If the list was written under none of the cluster's tokens, either the token was replaced or this host has
+     * moved. After a replacement, the settings must survive, or a cluster under {@code observe} would start to act.
+     * After a move, the result is empty, so that the host neither imposes its old settings on the other cluster nor
+     * discloses the secret alert URL to it.
      */
-    public synchronized MemberList loadFor(List<ClusterSecret> secrets) {
+    public synchronized MemberList loadFor(ClusterIdentity cluster) {
         if (!loaded) {
             SavedState state = folder.get()
                     .tryLoad(FILE, SavedState.class)
-                    .orElse(new SavedState(Set.of(), Set.of(), MemberList.EMPTY));
+                    .orElse(new SavedState(Set.of(), Set.of(), Set.of(), MemberList.EMPTY));
             loaded = true;
             writerTokenIds = state.tokenIds();
             retiredTokenIds.addAll(state.retiredTokenIds());
+            vips = state.vips();
             list = state.list();
         }
-        return secrets.stream().map(Membership::idOf).anyMatch(writerTokenIds::contains) ? list : MemberList.EMPTY;
+        if (hasKnownToken(cluster)) {
+            return list;
+        }
+        return isSameCluster(cluster) ? list.carryOver(System.currentTimeMillis()) : MemberList.EMPTY;
+    }
+
+    private boolean hasKnownToken(ClusterIdentity cluster) {
+        return cluster.secrets().stream().map(Membership::idOf).anyMatch(writerTokenIds::contains);
+    }
+
+    /** Two networks can use the same VIP, so a host that has joined others must also know at least one of them. */
+    private boolean isSameCluster(ClusterIdentity cluster) {
+        return !Collections.disjoint(vips, toText(cluster.vips()))
+                && (cluster.seeds().isEmpty() || cluster.seeds().stream().anyMatch(list::containsAddress));
+    }
+
+    /** Records the configured VIPs, which a reload can change. They are saved with the next update of the list. */
+    synchronized void recordVips(Set<InetAddress> configured) {
+        Set<String> next = toText(configured);
+        if (!next.equals(vips)) {
+            vips = next;
+            fileUpToDate = false;
+        }
+    }
+
+    private static Set<String> toText(Set<InetAddress> addresses) {
+        return addresses.stream().map(InetAddress::getHostAddress).collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Switches to these secrets. Must be called while the peer channel is closed. */
-    synchronized void open(List<ClusterSecret> secrets) {
-        MemberList kept = loadFor(secrets);
-        if (!kept.equals(list)) {
-            LOG.warn("Peers: the cluster token has changed, so the member list and the cluster settings were reset");
+    synchronized void open(ClusterIdentity cluster) {
+        MemberList kept = loadFor(cluster);
+        if (!hasKnownToken(cluster) && !list.equals(MemberList.EMPTY)) {
+            if (isSameCluster(cluster)) {
+                LOG.warn("Peers: the cluster token has changed; keeping the cluster settings and rebuilding the member list");
+            } else {
+                LOG.warn("Peers: this host now belongs to a different cluster; discarding the previous members and settings");
+            }
             writerTokenIds = Set.of();
         }
         list = kept;
-        acceptedTokenIds = secrets.stream().map(Membership::idOf).collect(Collectors.toSet());
+        recordVips(cluster.vips());
+        acceptedTokenIds = cluster.secrets().stream().map(Membership::idOf).collect(Collectors.toSet());
         writerTokenIds = Stream.concat(writerTokenIds.stream(), acceptedTokenIds.stream())
                 .collect(Collectors.toSet());
         retiredTokenIds.removeAll(acceptedTokenIds);
@@ -410,7 +452,7 @@ public final class Membership {
             return;
         }
         logChanges(before, next);
-        fileUpToDate = folder.get().trySave(FILE, new SavedState(writerTokenIds, retiredTokenIds, next));
+        fileUpToDate = folder.get().trySave(FILE, new SavedState(writerTokenIds, retiredTokenIds, vips, next));
         list = next;
         listener.accept(new Change(before, next, shouldAnnounce, runningAgents()));
     }

@@ -178,7 +178,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     PeerLimits.DEFAULT);
             // An address returns to a host that has just started only after that host has reported.
             newChannel.setConnectListener(wakeUps::release);
-            membership.open(current.config().secrets());
+            membership.open(current.cluster());
             channel = newChannel;
             openedNanos = System.nanoTime();
             // Add this host to the member list before listening, so that a joining host never gets a list without it.

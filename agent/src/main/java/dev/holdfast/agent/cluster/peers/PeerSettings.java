@@ -21,4 +21,8 @@ record PeerSettings(
                 && config.listen().equals(other.config.listen())
                 && config.secrets().equals(other.config.secrets());
     }
+
+    ClusterIdentity cluster() {
+        return ClusterIdentity.of(config, virtualAddresses);
+    }
 }

@@ -6,6 +6,7 @@ import dev.holdfast.agent.monitoring.status.GoldenFile;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,14 +28,18 @@ class MembersFileCompatibilityTest {
     void writesAndReadsGoldenFile(@TempDir Path writerDir, @TempDir Path readerDir) throws IOException {
         Membership writer = new Membership(() -> StateFolder.in(writerDir));
         // Rotate the token, so that the file also lists a retired one.
-        writer.open(List.of(CURRENT_TOKEN, RETIRED_TOKEN));
-        writer.open(List.of(CURRENT_TOKEN));
+        writer.open(cluster(CURRENT_TOKEN, RETIRED_TOKEN));
+        writer.open(cluster(CURRENT_TOKEN));
         assertThat(writer.rebuildIfTokenRetired()).isTrue();
         writer.merge("cube01", SampleMessages.memberList(), Set.of());
         GOLDEN.assertMatches(Files.readString(writerDir.resolve(FILE_NAME)));
 
         Files.writeString(readerDir.resolve(FILE_NAME), GOLDEN.read());
         Membership reader = new Membership(() -> StateFolder.in(readerDir));
-        assertThat(reader.loadFor(List.of(CURRENT_TOKEN))).isEqualTo(SampleMessages.memberList());
+        assertThat(reader.loadFor(cluster(CURRENT_TOKEN))).isEqualTo(SampleMessages.memberList());
+    }
+
+    private static ClusterIdentity cluster(ClusterSecret... secrets) {
+        return new ClusterIdentity(List.of(secrets), Set.of(InetAddress.ofLiteral("10.0.0.70")), Set.of());
     }
 }

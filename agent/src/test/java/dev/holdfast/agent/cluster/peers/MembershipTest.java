@@ -14,12 +14,15 @@ import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.host.StateFolder;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests how agent "a" stores and merges the member list. All instances in a test share one state folder, so each
@@ -32,6 +35,10 @@ class MembershipTest {
     private static final ClusterSecret OLD_TOKEN = ClusterSecret.random();
     private static final ClusterSecret NEW_TOKEN = ClusterSecret.random();
     private static final InetAddress THIRD_HOST = InetAddress.ofLiteral("10.0.0.3");
+    private static final Set<InetAddress> VIPS = Set.of(InetAddress.ofLiteral("10.0.0.70"));
+    private static final Set<InetAddress> OTHER_VIPS = Set.of(InetAddress.ofLiteral("10.0.0.80"));
+    private static final InetAddress SERVICE_VIP = InetAddress.ofLiteral("10.0.0.71");
+    private static final String ALERT_URL = "https://ntfy.example.org/secret-topic";
     private static final Set<String> NO_CONFIGURED_NAMES = Set.of();
 
     /** A list that names no tokens names no retired token either, so it is merged in full. */
@@ -41,8 +48,12 @@ class MembershipTest {
     Path stateDir;
 
     private Membership startAgent(ClusterSecret... secrets) {
+        return startAgent(new ClusterIdentity(List.of(secrets), VIPS, /* seeds= */ Set.of()));
+    }
+
+    private Membership startAgent(ClusterIdentity cluster) {
         Membership membership = new Membership(() -> StateFolder.in(stateDir));
-        membership.open(List.of(secrets));
+        membership.open(cluster);
         updateNetworkView(membership, /* connected= */ Set.of(), /* routers= */ Set.of());
         return membership;
     }
@@ -61,7 +72,7 @@ class MembershipTest {
     }
 
     @Test
-    void keepsListDuringTokenRotationButNotForUnrelatedToken() {
+    void keepsMembersDuringTokenRotationButNotForUnrelatedToken() {
         MemberList list = startAgent(OLD_TOKEN)
                 .merge(
                         "b",
@@ -70,6 +81,92 @@ class MembershipTest {
         assertThat(startAgent(NEW_TOKEN, OLD_TOKEN).list()).isEqualTo(list);
         assertThat(startAgent(NEW_TOKEN).list()).isEqualTo(list);
         assertThat(startAgent(ClusterSecret.random()).list()).isEqualTo(MemberList.EMPTY.join("a", detailsOfHost(1)));
+    }
+
+    /** Runs a cluster of this host and {@link #THIRD_HOST} under the old token, with every setting changed. */
+    private Membership startConfiguredCluster() throws ControlException {
+        Membership membership = startAgent(OLD_TOKEN);
+        membership.merge("c", MemberList.EMPTY.join("c", detailsOfHost(3)), NO_TOKEN_IDS);
+        membership.set(SettingKey.POLICY, "observe");
+        membership.set(SettingKey.WITNESSES, "10.0.0.254");
+        membership.set(SettingKey.ALERTS, ALERT_URL);
+        membership.allow(SERVICE_VIP, /* routerId= */ 71);
+        return membership;
+    }
+
+    private static void assertKeepsSettings(MemberList list) {
+        assertThat(list.settings()).map(ClusterSetting::value).containsExactly("observe", "10.0.0.254", ALERT_URL);
+        assertThat(list.allows(SERVICE_VIP)).isTrue();
+    }
+
+    @Test
+    void keepsSettingsWhenTokenIsReplaced() throws ControlException {
+        startConfiguredCluster();
+
+        // The agent reads the policy before it opens the peer channel.
+        assertKeepsSettings(new Membership(() -> StateFolder.in(stateDir))
+                .loadFor(new ClusterIdentity(List.of(NEW_TOKEN), VIPS, /* seeds= */ Set.of())));
+        Membership replaced = startAgent(NEW_TOKEN);
+        replaced.setIfAbsent(SettingKey.ALERTS, "https://ntfy.example.org/initial-topic");
+        replaced.merge("b", MemberList.EMPTY.set(SettingKey.POLICY, "guarded", "b", /* epochMillis= */ 0), NO_TOKEN_IDS);
+
+        assertKeepsSettings(replaced.list());
+        assertKeepsSettings(startAgent(NEW_TOKEN).list());
+        assertThat(replaced.list().hasMember("c")).isFalse();
+    }
+
+    @Test
+    void keepsSettingsWhenRejoiningKnownHostWithReplacedToken() throws ControlException {
+        startConfiguredCluster();
+
+        assertKeepsSettings(startAgent(new ClusterIdentity(List.of(NEW_TOKEN), VIPS, Set.of(THIRD_HOST)))
+                .list());
+    }
+
+    @Test
+    void keepsSettingsWhenTokenIsReplacedAfterVipWasChanged() throws ControlException {
+        Membership before = startConfiguredCluster();
+        before.recordVips(OTHER_VIPS);
+        updateNetworkView(before, /* connected= */ Set.of(), /* routers= */ Set.of());
+
+        assertKeepsSettings(startAgent(new ClusterIdentity(List.of(NEW_TOKEN), OTHER_VIPS, /* seeds= */ Set.of()))
+                .list());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.0.0.80, 10.0.0.3", // a different VIP
+        "10.0.0.70, 10.0.0.9", // the same VIP, but on hosts that were never members
+    })
+    void bringsNothingIntoDifferentCluster(String vip, String seed) throws ControlException {
+        startConfiguredCluster();
+
+        Membership moved = startAgent(new ClusterIdentity(
+                List.of(NEW_TOKEN), Set.of(InetAddress.ofLiteral(vip)), Set.of(InetAddress.ofLiteral(seed))));
+
+        assertThat(moved.list()).isEqualTo(MemberList.EMPTY.join("a", detailsOfHost(1)));
+    }
+
+    @Test
+    void prefersAnySettingMadeUnderNewTokenToCarriedOverOne() throws ControlException {
+        startConfiguredCluster();
+        long yesterday = System.currentTimeMillis() - Duration.ofDays(1).toMillis();
+
+        MemberList merged = startAgent(NEW_TOKEN)
+                .merge("b", MemberList.EMPTY.set(SettingKey.POLICY, "manual", "b", yesterday), NO_TOKEN_IDS);
+
+        assertThat(merged.settings()).map(ClusterSetting::value).containsExactly("manual", "10.0.0.254", ALERT_URL);
+    }
+
+    @Test
+    void prefersLaterOfTwoCarriedOverSettings() {
+        long now = System.currentTimeMillis();
+        MemberList stale = MemberList.EMPTY.set(SettingKey.POLICY, "guarded", "z", now - 60_000);
+        MemberList current = stale.set(SettingKey.POLICY, "observe", "a", now);
+
+        assertThat(stale.carryOver(now).merge(current.carryOver(now)).settings())
+                .map(ClusterSetting::value)
+                .containsExactly("observe");
     }
 
     @Test

@@ -118,6 +118,22 @@ public record MemberList(
         return new MemberList(keptMembers, signing, keptAddresses, keptSettings);
     }
 
+    /**
+     * Returns what a host keeps when its token is replaced in a single step: the addresses and the settings.
+     *
+     * <p>The settings' generations shrink from milliseconds to seconds. That preserves their order across hosts and
+     * keeps them above the initial values, which have generation 0. But any setting made under the new token wins,
+     * even over one that was forged with a leaked token.
+     */
+    public MemberList carryOver(long epochMillis) {
+        MemberList reset = resetTo(Set.of(), epochMillis);
+        List<ClusterSetting> demoted = reset.settings.stream()
+                .map(old ->
+                        new ClusterSetting(old.key(), old.value(), Math.ceilDiv(old.generation(), 1000), old.setBy()))
+                .toList();
+        return new MemberList(List.of(), Signing.OFF, reset.addresses, demoted);
+    }
+
     private static ClusterSetting resetIfInFuture(ClusterSetting setting, long epochMillis) {
         if (setting.generation() <= epochMillis) {
             return setting;
