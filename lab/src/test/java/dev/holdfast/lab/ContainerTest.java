@@ -114,7 +114,7 @@ class ContainerTest {
     }
 
     @Test
-    void reloadsSurvivesCrashShowsHangAndHandsOver(Lab lab) throws IOException {
+    void reloadsRestartsCrashedOrHungAgentAndHandsOver(Lab lab) throws IOException {
         List<Dockerd> engines = engines(lab, "a", "b");
         Dockerd a = engines.getFirst();
         Dockerd b = engines.getLast();
@@ -152,9 +152,20 @@ class ContainerTest {
 
         signalAgent(a, "STOP");
         lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
-        awaitHealth(a, "unhealthy");
-        signalAgent(a, "KILL");
+        Await.until("the watchdog", SOON, () -> log(a).contains("has not responded for 10 seconds"));
         lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+        assertThat(processes(a, "sleep 987")).contains(child);
+        assertThat(state(a, "StartedAt")).isEqualTo(started);
+
+        // A pause of the whole container outlasts the watchdog timeout, but is not a hang.
+        List<ProcessHandle> agent = processes(a, AGENT);
+        a.docker("pause", "holdfast");
+        long resumeAt = System.nanoTime() + Duration.ofSeconds(15).toNanos();
+        lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
+        Await.until("the watchdog timeout to pass", SOON, () -> System.nanoTime() - resumeAt > 0);
+        a.docker("unpause", "holdfast");
+        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+        assertThat(processes(a, AGENT)).isEqualTo(agent);
 
         on(a, "docker-compose stop");
         lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
@@ -197,7 +208,7 @@ class ContainerTest {
         List<ProcessHandle> crashed = processes(survivor, AGENT);
         signalAgent(survivor, "KILL");
         Await.until("a new agent", SOON, () -> !crashed.containsAll(processes(survivor, AGENT)));
-        // So that only the crashed agent's watchdog can pin.
+        // Freeze the new agent while it starts, so that only the crashed agent's helper process can pin.
         signalAgent(survivor, "STOP");
         Await.until(
                 "the pin", LONG, () -> survivor.get("/services/db").toString().contains("node.hostname"));

@@ -6,10 +6,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The container's first process, with a script in place of the agent. */
+/** Tests the container's entrypoint as a real process, with a script in place of the agent. */
+@Execution(ExecutionMode.CONCURRENT)
 class EntrypointTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -24,10 +27,42 @@ class EntrypointTest {
             """)
     void forwardsSignalsAndRestartsOnlyCrashedAgent(
             String command, String firstRun, int status, String told, @TempDir Path folder) throws IOException {
+        Command.Output ended = run(command, firstRun, folder);
+
+        assertThat(ended.out().lines()).containsExactly(told.split(" ", -1));
+        assertThat(ended.exit()).isEqualTo(status);
+    }
+
+    /** The watchdog timeout is 3 s here. The sleeps are the agent's behavior under test, and exceed that timeout. */
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            hung               | notify READY=1; exec sleep 20                                   | start start
+            frozen             | notify READY=1; (sleep 20; kill -s CONT $$) >&- 2>&- 3>&- & kill -s STOP $$ | start start
+            only sends status  | notify READY=1; for _ in 1 2 3 4 5 6 7 8 9; do notify STATUS=x; sleep 1.5; done | start start
+            helper survives    | notify READY=1; setsid sh -c "$helper" & exec sleep 20          | start start helper
+            healthy            | notify READY=1; beat 10                                         | start
+            slow start         | notify WATCHDOG=1; sleep 5; notify READY=1                      | start
+            slow restart       | echo 'sleep 5; echo ready' >"$0.next"; notify READY=1; exit 1   | start start ready
+            slow shutdown      | notify READY=1; notify STOPPING=1; sleep 5                      | start
+            container paused   | notify READY=1; beat 1; pause 5; sleep 0.5; beat 2              | start
+            """)
+    void restartsOnlyHungAgent(String name, String firstRun, String told, @TempDir Path folder) throws IOException {
+        Command.Output ended = run("run", firstRun, folder);
+
+        assertThat(ended.out().lines()).as(name).containsExactly(told.split(" ", -1));
+        assertThat(ended.exit()).isZero();
+    }
+
+    /** Runs the entrypoint in its own process group, with an agent that executes {@code firstRun} on its first start. */
+    private static Command.Output run(String command, String firstRun, Path folder) throws IOException {
         Path script = Files.writeString(folder.resolve("script"), """
                 #!/bin/sh
                 echo start
-                mkdir "$0.ran" || exit 0
+                if ! mkdir "$0.ran"; then
+                  [ ! -e "$0.next" ] || . "$0.next"
+                  [ ! -e "$0.helper" ] || { rm "$0.helper"; until [ -e "$0.done" ]; do sleep 0.05; done; }
+                  exit 0
+                fi
                 trap 'echo TERM; exit 7' TERM
                 trap 'echo HUP; exit 0' HUP
                 signal() {
@@ -35,20 +70,24 @@ class EntrypointTest {
                   kill -s $1 $PPID
                   while kill -0 $PPID; do sleep 0.05; done
                 }
+                notify() { echo "$1" >>"${NOTIFY_PIPE:-/dev/null}"; }
+                beat() { for _ in $(seq $1); do notify WATCHDOG=1; sleep 0.5; done; }
+                pause() { setsid sh -c "kill -s STOP -- -$PPID; sleep $1; kill -s CONT -- -$PPID"; }
+                helper="touch $0.helper; timeout 15 sh -c 'while [ -e $0.helper ]; do sleep 0.05; done' && echo helper; touch $0.done"
                 """ + firstRun);
         // A file that this JVM wrote can be "busy" (ETXTBSY): a process that another test starts inherits it for a
         // moment.
         Command.run("install", script.toString(), folder.resolve("holdfast").toString())
                 .orThrow();
 
-        Command.Output ended = Command.run(
+        return Command.run(
+                "setsid",
+                "--wait",
                 "env",
                 "--default-signal",
                 "PATH=" + folder + ":/usr/bin:/bin",
+                "WATCHDOG_USEC=3000000",
                 Path.of("../deploy/oci/entrypoint").toAbsolutePath().toString(),
                 command);
-
-        assertThat(ended.out().lines()).containsExactly(told.split(" ", -1));
-        assertThat(ended.exit()).isEqualTo(status);
     }
 }

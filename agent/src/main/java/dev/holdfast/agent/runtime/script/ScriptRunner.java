@@ -48,6 +48,7 @@ public final class ScriptRunner {
             "HOLDFAST_TOKEN_FILE",
             "HOLDFAST_ALERTS",
             "HOLDFAST_ALERTS_FILE",
+            "NOTIFY_PIPE",
             "NOTIFY_SOCKET",
             "WATCHDOG_PID",
             "WATCHDOG_USEC",

@@ -2,6 +2,10 @@ package dev.holdfast.agent.runtime.systemd;
 
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.ffi.UnixDatagram;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -10,25 +14,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports the agent's state to systemd or another supervisor that supports sd_notify(3). Sends nothing without
- * {@code NOTIFY_SOCKET}. A failure to send only logs a warning.
+ * Reports the agent's state to systemd or another supervisor that supports sd_notify(3). The container's
+ * entrypoint is a shell script that cannot receive datagrams, so it gets the same messages as lines in the pipe that
+ * {@code NOTIFY_PIPE} names. Without that or {@code NOTIFY_SOCKET}, nothing is sent. A failure to send only logs a
+ * warning.
  */
 public final class SystemdNotifier {
     private static final Logger LOG = LoggerFactory.getLogger(SystemdNotifier.class);
 
     private static final String NOTIFY_SOCKET = "NOTIFY_SOCKET";
+    private static final String NOTIFY_PIPE = "NOTIFY_PIPE";
     private static final String WATCHDOG_USEC = "WATCHDOG_USEC";
     private static final String WATCHDOG_PID = "WATCHDOG_PID";
 
-    /** The address of the notification socket, or empty if there is no service manager. */
-    private final Optional<String> socket;
+    /** Empty if there is no service manager. */
+    private final Optional<Channel> channel;
 
     private final Optional<Duration> watchdogTimeout;
     /** Set after a failed send and cleared by a successful one, so that a series of failures is logged once. */
     private final AtomicBoolean warned = new AtomicBoolean();
 
-    private SystemdNotifier(Optional<String> socket, Optional<Duration> watchdogTimeout) {
-        this.socket = socket;
+    private interface Channel {
+        void send(String message) throws IOException;
+    }
+
+    private SystemdNotifier(Optional<Channel> channel, Optional<Duration> watchdogTimeout) {
+        this.channel = channel;
         this.watchdogTimeout = watchdogTimeout;
     }
 
@@ -38,9 +49,17 @@ public final class SystemdNotifier {
      * @param pid this process's id; the watchdog may be meant for another process
      */
     public static SystemdNotifier of(Map<String, String> environment, long pid) {
-        Optional<String> socket =
-                Optional.ofNullable(environment.get(NOTIFY_SOCKET)).filter(address -> !address.isEmpty());
-        return new SystemdNotifier(socket, socket.flatMap(_ -> parseWatchdogTimeout(environment, pid)));
+        Optional<Channel> channel = findChannel(environment);
+        return new SystemdNotifier(channel, channel.flatMap(_ -> parseWatchdogTimeout(environment, pid)));
+    }
+
+    private static Optional<Channel> findChannel(Map<String, String> environment) {
+        String pipe = environment.getOrDefault(NOTIFY_PIPE, "");
+        if (!pipe.isEmpty()) {
+            return Optional.of(message -> Files.writeString(Path.of(pipe), message + "\n", StandardOpenOption.APPEND));
+        }
+        String socket = environment.getOrDefault(NOTIFY_SOCKET, "");
+        return socket.isEmpty() ? Optional.empty() : Optional.of(message -> UnixDatagram.send(socket, message));
     }
 
     private static Optional<Duration> parseWatchdogTimeout(Map<String, String> environment, long pid) {
@@ -63,7 +82,7 @@ public final class SystemdNotifier {
 
     /** Returns whether there is a service manager to notify. */
     public boolean isPresent() {
-        return socket.isPresent();
+        return channel.isPresent();
     }
 
     /** Returns how long the service manager waits for {@link #sendKeepAlive} before it restarts the agent, if at all. */
@@ -98,15 +117,15 @@ public final class SystemdNotifier {
     }
 
     private void send(String text) {
-        if (socket.isEmpty()) {
+        if (channel.isEmpty()) {
             return;
         }
         try {
-            UnixDatagram.send(socket.get(), text);
+            channel.get().send(text);
             warned.set(false);
-        } catch (SystemCallException | IllegalArgumentException e) {
+        } catch (IOException | SystemCallException | IllegalArgumentException e) {
             if (!warned.getAndSet(true)) {
-                LOG.warn("Cannot notify the service manager at {}: {}", NOTIFY_SOCKET, e.getMessage());
+                LOG.warn("Cannot notify the service manager: {}", e.getMessage());
             }
         }
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.holdfast.vrrp.fsm.VrrpState;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -50,6 +51,20 @@ class SystemdNotifierTest {
             assertThat(socket.next()).isEqualTo("WATCHDOG=1");
             assertThat(socket.next()).isEqualTo("STOPPING=1");
         }
+    }
+
+    @Test
+    void writesMessagesToPipeOfContainerEntrypoint() throws Exception {
+        Path pipe = Files.createFile(folder.resolve("pipe"));
+        SystemdNotifier notifier =
+                SystemdNotifier.of(Map.of("NOTIFY_PIPE", pipe.toString(), "WATCHDOG_USEC", "10000000"), PID);
+
+        notifier.notifyReady();
+        notifier.sendKeepAlive();
+
+        assertThat(notifier.isPresent()).isTrue();
+        assertThat(notifier.watchdogTimeout()).contains(Duration.ofSeconds(10));
+        assertThat(Files.readString(pipe)).isEqualTo("READY=1\nWATCHDOG=1\n");
     }
 
     /** The clock matters, because systemd ignores a reload notification that is older than its own request. */
