@@ -409,7 +409,10 @@ public final class Agent {
         try {
             stateLock = DirectoryLock.acquire(stateDir, "state-dir", "state.lock");
         } catch (DirectoryLock.AlreadyLockedException e) {
-            throw new IOException(e.getMessage() + "; give each its own with --state-dir", e);
+            throw new IOException(
+                    e.getMessage()
+                            + ". Stop the other agent first, because a host needs either the package or the container, not both",
+                    e);
         } catch (IOException e) {
             // VRRP works without the folder. The parts that need it report their own errors.
             LOG.warn("{}", e.getMessage());

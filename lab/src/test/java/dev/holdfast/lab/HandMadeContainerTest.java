@@ -47,7 +47,7 @@ class HandMadeContainerTest {
     void refusesSwarmTaskAndNamesMissingFlags(Lab lab) throws IOException {
         Dockerd engine = engine(lab);
         String line = ContainerImage.readmeLine(engine);
-        String works = " [container-misconfigured]\nThis works, on each host: " + ContainerImage.documentedLine();
+        String works = " [container-misconfigured]\nStart the container on each host like this: " + ContainerImage.documentedLine();
 
         on(
                 engine,
@@ -57,21 +57,24 @@ class HandMadeContainerTest {
                 "the task's log",
                 Await.LIMIT,
                 () -> on(engine, "docker ps -aq -f exited=2 | xargs -r docker logs 2>&1"),
-                "error: Holdfast can't run as a Swarm service. A heal stops the Swarm's tasks, and would stop the agent that must finish it. Remove the service."
+                "error: Holdfast cannot run as a Swarm service. A recovery stops the Swarm's tasks, which would include the agent that has to finish it. Remove the service."
                         + works);
 
         for (String start : List.of(line, line.replaceFirst(SOCKET, ""))) {
             assertThat(runOnce(engine, start.replace("--network host", "")))
-                    .isEqualTo("error: The container lacks --network host. It can't see the host's interfaces." + works
+                    .isEqualTo("error: The container lacks --network host. Holdfast needs it to manage the host's interfaces." + works
                             + "\n2");
         }
         assertThat(runOnce(engine, line.replace("--privileged", "")))
                 .isEqualTo("error: The container lacks --privileged, or --cap-add NET_ADMIN. It must also run as root."
                         + works + "\n2");
+        assertThat(runOnce(engine, line.replace("--privileged", "--privileged --read-only")))
+                .isEqualTo("error: The container cannot write to /run/holdfast. If you use --read-only, also add --tmpfs /run."
+                        + works + "\n2");
         for (String command : List.of("init --yes --vip ", "join --token-file - ")) {
             assertThat(runOnce(engine, "docker run --rm --network host holdfast " + command + VIP))
                     .isEqualTo(
-                            "error: The container lacks -v /etc/holdfast:/etc/holdfast. The configuration would vanish with it, so nothing was written. [container-misconfigured]\n2");
+                            "error: The container lacks -v /etc/holdfast:/etc/holdfast. Nothing was written, because the configuration would be lost when the container exits. [container-misconfigured]\n2");
         }
         assertThat(engine.host().holds(VIP)).isFalse();
     }
@@ -111,7 +114,7 @@ class HandMadeContainerTest {
         on(engine, "docker run -d --name holdfast" + flags);
         lab.awaitSoleHolder(engine.host(), VIP, Await.LIMIT);
 
-        String warning = "Holdfast on a can't heal the Swarm";
+        String warning = "Holdfast on a cannot recover the Swarm";
         awaitDoctor(engine, warning);
         assertThat(holdfast(engine, "status")).contains(warning);
         assertThat(holdfast(engine, "whatif --lose a")).contains(warning);

@@ -7,9 +7,12 @@ import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.swarm.core.config.SwarmConfig;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.docker.OwnContainer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
@@ -38,7 +41,7 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
         if (OwnContainer.exists()) {
             boolean hasFile = !ConfigFileOptions.usesEnvironment(parsed);
             if (!checkContainer(parsed, hasFile, stateDir)) {
-                output.err().println("This works, on each host: " + HostCommands.dockerRun(hasFile));
+                output.err().println("Start the container on each host like this: " + HostCommands.dockerRun(hasFile));
                 return ExitCode.USAGE;
             }
             EnvironmentSetup setup = new EnvironmentSetup(output, ConfigFileOptions.file(parsed), System.getenv());
@@ -61,12 +64,15 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
         Optional<SwarmConfig> swarm = hasFile && Files.isRegularFile(ConfigFileOptions.file(parsed))
                 ? Optional.of(ConfigFileOptions.loadForCheck(parsed).config().swarm())
                 : Optional.empty();
-        return output.reportContainer(
+        List<Finding> findings = new ArrayList<>(
                 ContainerSetup.inspect(swarm.map(SwarmConfig::dockerHost).orElseGet(InitCommand::dockerHost))
                         .orElseThrow()
                         .checkForAgent(
                                 HoconLoader.kernelHostName(),
                                 swarm.map(SwarmConfig::enabled).orElse(true),
                                 stateDir));
+        ContainerSetup.checkRunDir(CommonOptions.runDir(parsed), Files::isWritable)
+                .ifPresent(findings::add);
+        return output.reportContainer(findings);
     }
 }

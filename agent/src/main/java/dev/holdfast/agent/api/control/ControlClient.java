@@ -2,6 +2,7 @@ package dev.holdfast.agent.api.control;
 
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.DefaultPaths;
+import dev.holdfast.swarm.docker.OwnContainer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.StandardProtocolFamily;
@@ -119,7 +120,7 @@ public final class ControlClient {
             return "the agent at " + socket + " did not respond within " + timeout.toSeconds() + " s";
         }
         if (Files.notExists(socket)) {
-            return notRunningMessage(runDir, DefaultPaths.CONFIG_FILE);
+            return notRunningMessage(runDir, DefaultPaths.CONFIG_FILE, OwnContainer.exists());
         }
         if (e instanceof AccessDeniedException || !Files.isWritable(socket)) {
             return "permission denied; run this command with sudo";
@@ -129,9 +130,14 @@ public final class ControlClient {
     }
 
     /** Returns the message, including the next step, for a command that finds no running agent. */
-    static String notRunningMessage(Path runDir, Path configuration) {
+    static String notRunningMessage(Path runDir, Path configuration, boolean inContainer) {
         if (!runDir.equals(RunDir.DEFAULT)) {
             return "no agent is running with --run-dir " + runDir;
+        }
+        if (inContainer) {
+            // The entrypoint starts the agent, and may still be writing its configuration from the environment.
+            return "the agent is not running in this container. If the container has just started, try again in a few"
+                    + " seconds. Otherwise, check its log: sudo docker logs holdfast";
         }
         return isUnconfigured(configuration)
                 ? "Holdfast is not running on this host, and has no"

@@ -89,12 +89,20 @@ public final class ConfigDraft implements AutoCloseable {
     /** Verifies that the target directory is writable, and loads the text as if it were already in the file. */
     public LoadedConfig check() throws IOException, ConfigException {
         stage(file, text);
-        return HoconLoader.ofThisHost().forCheck().load(file, text);
+        try {
+            return HoconLoader.ofThisHost().forCheck().load(file, text);
+        } catch (ConfigException e) {
+            throw new ConfigException(e.faults(), withoutUnwrittenFiles(e.warnings()));
+        }
     }
 
     /** Returns the configuration's warnings, except those caused by the files not having been written yet. */
     public static List<ConfigWarning> warnings(LoadedConfig checked) {
-        return checked.warningsOnThisHost().stream()
+        return withoutUnwrittenFiles(checked.warningsOnThisHost());
+    }
+
+    private static List<ConfigWarning> withoutUnwrittenFiles(List<ConfigWarning> warnings) {
+        return warnings.stream()
                 .filter(warning -> !warning.hasKeySuffix("peers.secret.file"))
                 .filter(warning -> warning.reason() != ConfigWarning.WarningReason.SECRET_READABLE)
                 .toList();

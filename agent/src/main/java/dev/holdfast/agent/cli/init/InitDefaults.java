@@ -76,9 +76,18 @@ public final class InitDefaults {
             return parsed;
         }
         return withLocalPrefix(address, host)
-                .orElseThrow(() -> new IllegalArgumentException("this host has no address in the network of " + address
-                        + "; write it with its prefix, as in " + address
-                        + (address.family() == IpFamily.IPV4 ? "/24" : "/64")));
+                .orElseThrow(() -> new IllegalArgumentException(address + " is not in any of this host's networks ("
+                        + describeNetworks(address.family(), host) + "). Choose an unused address in one of them."
+                        + " If you do need a VIP in a different subnet, specify its prefix length"));
+    }
+
+    private static String describeNetworks(IpFamily family, HostSurvey host) {
+        List<String> networks = usableInterfaces(host).stream()
+                .flatMap(nic -> nic.addresses().stream()
+                        .filter(own -> own.address().family() == family)
+                        .map(own -> own.address() + "/" + own.prefixLength() + " on " + nic.name()))
+                .toList();
+        return networks.isEmpty() ? "it has none in that address family" : String.join(", ", networks);
     }
 
     private static Optional<VipAddress> withLocalPrefix(IpAddress address, HostSurvey host) {

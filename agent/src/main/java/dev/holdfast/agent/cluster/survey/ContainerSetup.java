@@ -20,18 +20,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * How the container of this process was started, and what follows from that. People write their own {@code docker run}
- * lines, so each finding names the missing flag. With an error, the command does not start.
+ * Checks the options with which this process's container was started. Users write their own {@code docker run}
+ * commands, so each finding names the missing option. An error prevents the command from starting.
  *
- * @param own what Docker says about it; empty without an answer
- * @param hasSocket whether Docker's socket is mounted
+ * @param own Docker's description of the container; empty if Docker does not respond
+ * @param lacksSocket whether the mount of Docker's socket is missing
  * @param hostNetwork whether it has the host's network
  * @param missing the required capabilities that it lacks
  * @param keeps tests whether what is written at a path outlasts the container
  */
 public record ContainerSetup(
         Optional<OwnContainer> own,
-        boolean hasSocket,
+        boolean lacksSocket,
         boolean hostNetwork,
         List<Capability> missing,
         Predicate<Path> keeps) {
@@ -43,20 +43,42 @@ public record ContainerSetup(
         if (!OwnContainer.exists()) {
             return Optional.empty();
         }
-        Path socket = Path.of(Objects.requireNonNullElse(dockerHost.getPath(), ""));
-        // For a mistyped source of a mount, Docker makes a directory.
-        boolean hasSocket = Files.exists(socket) && !Files.isDirectory(socket);
-        Optional<OwnContainer> own = hasSocket
+        boolean lacksSocket = lacksSocket(dockerHost);
+        Optional<OwnContainer> own = isUnixSocket(dockerHost)
+                        && !lacksSocket
                         && OwnContainer.inspect(new DockerConnection(dockerHost), TIMEOUT)
                                 instanceof ApiReply.Ok<OwnContainer> reply
                 ? Optional.of(reply.value())
                 : Optional.empty();
         return Optional.of(new ContainerSetup(
                 own,
-                hasSocket,
+                lacksSocket,
                 own.filter(OwnContainer::hostNetwork).isPresent() || (own.isEmpty() && seesHostInterface()),
                 Capability.missingFrom(Capability.ofThisProcess().orElse(-1)),
                 OwnContainer::keeps));
+    }
+
+    private static boolean isUnixSocket(URI dockerHost) {
+        return "unix".equals(dockerHost.getScheme());
+    }
+
+    /** Any other kind of address is a configuration error, which no mount would fix. */
+    static boolean lacksSocket(URI dockerHost) {
+        Path socket = Path.of(Objects.requireNonNullElse(dockerHost.getPath(), ""));
+        // If the source of a mount is mistyped, Docker creates a directory.
+        return isUnixSocket(dockerHost) && (!Files.exists(socket) || Files.isDirectory(socket));
+    }
+
+    /** Returns an error if the agent can neither write to its runtime directory nor create it. */
+    public static Optional<Finding> checkRunDir(Path runDir, Predicate<Path> isWritable) {
+        return Stream.iterate(runDir.toAbsolutePath(), Objects::nonNull, Path::getParent)
+                .filter(Files::exists)
+                .findFirst()
+                .filter(isWritable.negate())
+                .map(_ -> misconfigured(
+                        "run-dir",
+                        "The container cannot write to " + runDir,
+                        "If you use --read-only, also add --tmpfs /run."));
     }
 
     /** A host has a network card or Docker's bridge. A container's own network has neither. */
@@ -72,15 +94,15 @@ public record ContainerSetup(
     public List<Finding> checkAccess(String host, boolean needsDocker) {
         List<Finding> findings = new ArrayList<>();
         if (!hostNetwork) {
-            findings.add(unfit("network", "The container lacks --network host", "It can't see the host's interfaces."));
+            findings.add(misconfigured("network", "The container lacks --network host", "Holdfast needs it to manage the host's interfaces."));
         }
-        if (needsDocker && !hasSocket) {
+        if (needsDocker && lacksSocket) {
             findings.add(new Finding(
                     FindingCode.CONTAINER_LIMITED,
                     "socket",
-                    "Holdfast on " + host + " can't heal the Swarm",
-                    "Its container lacks Docker's socket.",
-                    "Start it anew with -v /var/run/docker.sock:/var/run/docker.sock, or set swarm.enabled = false."));
+                    "Holdfast on " + host + " cannot recover the Swarm",
+                    "Docker's socket is not mounted in its container.",
+                    "Recreate the container with -v /var/run/docker.sock:/var/run/docker.sock, or set swarm.enabled = false."));
         }
         return findings;
     }
@@ -92,10 +114,10 @@ public record ContainerSetup(
             findings.add(lacks(List.of(Capability.NET_RAW)));
         }
         folder.filter(keeps.negate())
-                .ifPresent(lost -> findings.add(unfit(
+                .ifPresent(lost -> findings.add(misconfigured(
                         "configuration",
                         "The container lacks -v " + lost + ":" + lost,
-                        "The configuration would vanish with it, so nothing was written.")));
+                        "Nothing was written, because the configuration would be lost when the container exits.")));
         return findings;
     }
 
@@ -103,10 +125,10 @@ public record ContainerSetup(
     public List<Finding> checkForAgent(String host, boolean heals, Path stateDir) {
         if (own.filter(OwnContainer::swarmTask).isPresent()) {
             return List.of(
-                    unfit(
+                    misconfigured(
                             "swarm-task",
-                            "Holdfast can't run as a Swarm service",
-                            "A heal stops the Swarm's tasks, and would stop the agent that must finish it. Remove the service."));
+                            "Holdfast cannot run as a Swarm service",
+                            "A recovery stops the Swarm's tasks, which would include the agent that has to finish it. Remove the service."));
         }
         List<Finding> findings = checkAccess(host, heals);
         if (!missing.isEmpty()) {
@@ -124,7 +146,7 @@ public record ContainerSetup(
                     FindingCode.CONTAINER_LIMITED,
                     "restart",
                     lacks + "--restart always",
-                    "It might not come back after a restart of Docker, so a heal would leave that restart to you.",
+                    "The container might not start again after Docker restarts, so you would have to restart Docker yourself during a recovery.",
                     "sudo docker update --restart always " + container.name()));
         }
         if (!keeps.test(stateDir)) {
@@ -132,23 +154,23 @@ public record ContainerSetup(
                     FindingCode.CONTAINER_LIMITED,
                     "state",
                     lacks + "a volume for its state",
-                    "A new container would not know where the services keep their data, nor how to join the Swarm again.",
-                    "Start it anew with -v " + stateDir + ":" + stateDir));
+                    "If the container is recreated, it loses track of where services keep their data and how to rejoin the Swarm.",
+                    "Recreate the container with -v " + stateDir + ":" + stateDir));
         }
         if (!container.hostProcesses()) {
             findings.add(new Finding(
                             FindingCode.CONTAINER_LIMITED,
                             "processes",
                             lacks + "--pid host",
-                            "It takes network storage for a local disk, and reads Docker's settings only if they are mounted.",
-                            "Start it anew with --pid host")
+                            "Without it, Holdfast mistakes network storage for a local disk, and can read Docker's settings only if they are mounted.",
+                            "Recreate the container with --pid host")
                     .asNote());
         }
         return findings;
     }
 
     private static Finding lacks(List<Capability> capabilities) {
-        return unfit(
+        return misconfigured(
                 "capabilities",
                 "The container lacks --privileged, or"
                         + capabilities.stream()
@@ -157,7 +179,7 @@ public record ContainerSetup(
                 "It must also run as root.");
     }
 
-    private static Finding unfit(String subject, String title, String detail) {
+    private static Finding misconfigured(String subject, String title, String detail) {
         return Finding.of(FindingCode.CONTAINER_MISCONFIGURED, subject, title, detail);
     }
 }

@@ -27,7 +27,7 @@ public final class ContainerWatch {
     private void inspect(HoldfastConfig config, Path stateDir) {
         ContainerSetup.inspect(config.swarm().dockerHost())
                 // While Docker does not answer, the last result stands.
-                .filter(container -> container.own().isPresent() || !container.hasSocket())
+                .filter(container -> container.own().isPresent() || container.lacksSocket())
                 .ifPresent(container -> findings =
                         container.checkForAgent(config.node(), config.swarm().enabled(), stateDir));
     }

@@ -95,10 +95,10 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
         if (respondsToPing) {
             throw new InitRefusedException(
                     InitRefusal.ADDRESS_TAKEN,
-                    "another host has " + vip
-                            + ", and no VRRP advertisement of it arrives here. If a virtual router has it, a firewall drops "
-                            + "protocol 112, or this host is missing in its list of unicast peers. If not, take another address. "
-                            + "If Holdfast has it, use holdfast join. --force writes it anyway");
+                    "another device, such as the gateway, already uses " + vip
+                            + ". Choose an unused address as the VIP. If that device is a Holdfast or keepalived host, its"
+                            + " VRRP advertisements do not reach this host: allow IP protocol 112 in the firewall, or add"
+                            + " this host to its unicast peers");
         }
     }
 

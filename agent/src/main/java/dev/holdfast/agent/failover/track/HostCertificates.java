@@ -1,5 +1,6 @@
 package dev.holdfast.agent.failover.track;
 
+import dev.holdfast.swarm.docker.OwnContainer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -28,6 +29,11 @@ public final class HostCertificates {
     private static long cachedVersion;
 
     private HostCertificates() {}
+
+    /** Returns whether this is a container that has only the image's bundle, because the host's is not mounted. */
+    public static boolean isMissingFromContainer() {
+        return OwnContainer.exists() && BUNDLES.stream().noneMatch(OwnContainer::keeps);
+    }
 
     /** Returns trust managers for the host's bundle, which is read again only after it has changed. */
     public static synchronized TrustManager[] trustManagers() throws IOException, GeneralSecurityException {

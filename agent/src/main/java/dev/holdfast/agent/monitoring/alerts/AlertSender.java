@@ -100,8 +100,7 @@ final class AlertSender {
         return switch (cause) {
             case UnknownHostException _ -> new DeliveryFailure(Reason.UNKNOWN_HOST, "DNS does not find the receiver");
             case SSLException _, GeneralSecurityException _ ->
-                new DeliveryFailure(
-                        Reason.TLS, "this host does not trust the receiver's certificate, or it speaks no TLS");
+                DeliveryFailure.ofTls(HostCertificates.isMissingFromContainer());
             default ->
                 new DeliveryFailure(Reason.UNREACHABLE, "the receiver can't be reached, or closes the connection");
         };

@@ -25,6 +25,21 @@ record DeliveryFailure(Reason reason, String text, List<String> output) {
         this(reason, text, List.of());
     }
 
+    /**
+     * Describes a failed TLS handshake.
+     *
+     * @param lacksHostCertificates whether this is a container in which the host's CA certificates are not mounted
+     */
+    static DeliveryFailure ofTls(boolean lacksHostCertificates) {
+        String problem = " does not trust the receiver's certificate, or the receiver does not use TLS";
+        return new DeliveryFailure(
+                Reason.TLS,
+                lacksHostCertificates
+                        ? "the container" + problem + ". If it uses a private CA that the host trusts, recreate the"
+                                + " container with -v /etc/ssl/certs:/etc/ssl/certs:ro"
+                        : "this host" + problem);
+    }
+
     @Override
     public String toString() {
         return text + " [" + reason.label() + "]";

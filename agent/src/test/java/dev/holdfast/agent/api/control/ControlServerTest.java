@@ -130,14 +130,22 @@ class ControlServerTest {
     @Test
     void suggestsInitOrStartWhenAgentIsNotRunning() throws IOException {
         Path configuration = folder.resolve("holdfast.conf");
-        assertThat(ControlClient.notRunningMessage(RunDir.DEFAULT, configuration))
+        assertThat(ControlClient.notRunningMessage(RunDir.DEFAULT, configuration, /* inContainer= */ false))
                 .endsWith("sudo holdfast init");
         Files.writeString(configuration, "# nothing yet\n\n");
-        assertThat(ControlClient.notRunningMessage(RunDir.DEFAULT, configuration))
+        assertThat(ControlClient.notRunningMessage(RunDir.DEFAULT, configuration, /* inContainer= */ false))
                 .endsWith("sudo holdfast init");
         Files.writeString(configuration, "# mine\nholdfast {}\n");
-        assertThat(ControlClient.notRunningMessage(RunDir.DEFAULT, configuration))
+        assertThat(ControlClient.notRunningMessage(RunDir.DEFAULT, configuration, /* inContainer= */ false))
                 .endsWith("sudo systemctl start holdfast");
+    }
+
+    @Test
+    void suggestsWaitingWhenAgentIsNotRunningInContainer() {
+        assertThat(ControlClient.notRunningMessage(
+                        RunDir.DEFAULT, folder.resolve("missing.conf"), /* inContainer= */ true))
+                .isEqualTo("the agent is not running in this container. If the container has just started, try again in"
+                        + " a few seconds. Otherwise, check its log: sudo docker logs holdfast");
     }
 
     @Test

@@ -84,8 +84,8 @@ class InitConfigFileTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            203.0.113.7   | as in 203.0.113.7/24
-            2001:db8::7   | as in 2001:db8::7/64
+            203.0.113.7   | not in any of this host's networks
+            2001:db8::7   | (fd00::60/64 on eth0)
             ''            | --vip ADDRESS
             224.0.0.18/24 | multicast
             10.0.0        | is not an IPv4 or IPv6 address
@@ -95,6 +95,14 @@ class InitConfigFileTest {
         assertThatThrownBy(() -> InitDefaults.parseVip(text, HOST))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(expectedMessage);
+    }
+
+    @Test
+    void namesThisHostsNetworksForVipOutsideThem() {
+        assertThatThrownBy(() -> InitDefaults.parseVip("192.168.1.70", HOST))
+                .hasMessage("192.168.1.70 is not in any of this host's networks (10.0.0.60/22 on eth0, 192.168.7.60/24 on"
+                        + " eth1). Choose an unused address in one of them. If you do need a VIP in a different subnet,"
+                        + " specify its prefix length");
     }
 
     @Test

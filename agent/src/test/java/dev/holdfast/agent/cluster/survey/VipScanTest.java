@@ -88,6 +88,15 @@ class VipScanTest {
                 InitRefusal.ADDRESS_TAKEN, () -> findMasterWithId(scanWithPingReply(advertFor(OTHER_VIP)), ROUTER_ID));
     }
 
+    /** A container that is configured through variables shows the same message, and cannot pass any option. */
+    @Test
+    void suggestsNoOptionForAddressThatIsInUse() {
+        assertThatThrownBy(() -> findMaster(scanWithPingReply()))
+                .hasMessage("address-taken: another device, such as the gateway, already uses 10.0.0.70. Choose an unused"
+                        + " address as the VIP. If that device is a Holdfast or keepalived host, its VRRP advertisements do"
+                        + " not reach this host: allow IP protocol 112 in the firewall, or add this host to its unicast peers");
+    }
+
     @Test
     void refusesSignedAdverts() {
         assertRefused(InitRefusal.ADVERTS_SIGNED, () -> findMaster(scan(advertWith(SIGNED))));
