@@ -26,7 +26,7 @@ write() {
 }
 
 with_apt() {
-  [ "$(dpkg --print-architecture)" = "$arch" ] || die "this system has 32-bit programs; Holdfast needs a 64-bit system"
+  [ "$(dpkg --print-architecture)" = "$arch" ] || die "this host has a 32-bit userland, but Holdfast requires a 64-bit system"
   list=/etc/apt/sources.list.d/holdfast.list
   key | write /etc/apt/keyrings/holdfast.asc
   echo "deb [signed-by=/etc/apt/keyrings/holdfast.asc] $url apt/" | write "$list"
@@ -43,18 +43,18 @@ with_dnf() {
 }
 
 with_tar() {
-  command -v gpgv >/dev/null || die "gpgv is needed to check the download; install GnuPG"
-  command -v curl >/dev/null || die "curl is needed for the download"
+  command -v gpgv >/dev/null || die "gpgv is required to verify the download; install GnuPG"
+  command -v curl >/dev/null || die "curl is required to download Holdfast"
   name=holdfast-$version-linux-$arch
   cd "$work"
   curl -fsSL -O "$url/SHA256SUMS" -O "$url/SHA256SUMS.asc" -O "$url/$name.tar.gz"
   key | grep -v '^[-=]' | base64 -d >key.gpg
-  gpgv --quiet --keyring ./key.gpg SHA256SUMS.asc SHA256SUMS || die "the signature is wrong; nothing was installed"
-  grep -qxF "$(sha256sum "$name.tar.gz")" SHA256SUMS || die "the checksum is wrong; nothing was installed"
+  gpgv --quiet --keyring ./key.gpg SHA256SUMS.asc SHA256SUMS || die "signature verification failed; nothing was installed"
+  grep -qxF "$(sha256sum "$name.tar.gz")" SHA256SUMS || die "checksum verification failed; nothing was installed"
   # Like apt and dnf, don't restart the agent for nothing.
   installed=/usr/lib/holdfast/lib/archive.sha256
   if [ "$(cat $installed 2>/dev/null)" = "$(sha256sum "$name.tar.gz")" ]; then
-    echo "Holdfast $version is installed already."
+    echo "Holdfast $version is already installed."
     return
   fi
   tar -xzpf "$name.tar.gz"
@@ -67,9 +67,9 @@ main() {
   case $(uname -sm) in
     'Linux x86_64') arch=amd64 ;;
     'Linux aarch64') arch=arm64 ;;
-    *) die "Holdfast runs on 64-bit Linux (x86_64 or aarch64), and this is $(uname -sm)" ;;
+    *) die "Holdfast requires 64-bit Linux (x86_64 or aarch64), but this host runs $(uname -sm)" ;;
   esac
-  [ "$(id -u)" = 0 ] || command -v sudo >/dev/null || die "run it as root, or install sudo"
+  [ "$(id -u)" = 0 ] || command -v sudo >/dev/null || die "run this script as root, or install sudo"
   work=$(mktemp -d)
   trap 'rm -rf "$work"' EXIT
   if command -v apt-get >/dev/null; then

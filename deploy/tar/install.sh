@@ -15,16 +15,16 @@ other_files() {
   find usr -path "${home#/}" -prune -o ! -type d -print
 }
 
-[ "$(id -u)" = 0 ] || die "run it with sudo"
-command -v systemctl >/dev/null || die "this host has no systemd. Copy usr/lib/holdfast from the .tar.gz with cp -a, and let your init system run bin/holdfast run -c FILE"
+[ "$(id -u)" = 0 ] || die "this script must be run as root; use sudo"
+command -v systemctl >/dev/null || die "this script requires systemd. To use another init system, copy usr/lib/holdfast from the archive with cp -a, and have it run bin/holdfast run -c FILE"
 if dpkg-query --search "$home/bin/holdfast" >/dev/null 2>&1 || rpm --query holdfast >/dev/null 2>&1; then
-  die "Holdfast is installed as a package here; use apt or dnf"
+  die "Holdfast is already installed as a package; use apt or dnf to upgrade or remove it"
 fi
 # A second run would delete the files of the first. Only root may open the lock, so that no user can hold it.
 umask 077
 exec 9>/run/holdfast-install.lock
 umask 022
-flock -n 9 || die "another install.sh is running already"
+flock -n 9 || die "another install.sh is already running"
 case ${1:-} in
   '') ;;
   --remove)
@@ -34,14 +34,14 @@ case ${1:-} in
     other_files | while read -r file; do rm -f "/$file"; done
     rm -rf "$home" /usr/share/holdfast /usr/share/doc/holdfast
     systemctl daemon-reload || true
-    echo 'Holdfast is removed. /etc/holdfast and /var/lib/holdfast are still there.'
+    echo 'Removed Holdfast. The configuration in /etc/holdfast and the state in /var/lib/holdfast were kept.'
     exit 0
     ;;
-  *) die "the only option is --remove" ;;
+  *) die "usage: sudo ./install.sh [--remove]" ;;
 esac
 
 if dpkg-query --search /etc/needrestart/conf.d/holdfast.conf >/dev/null 2>&1; then
-  die "a purge of the removed package would delete the configuration. Save /etc/holdfast and /var/lib/holdfast, run apt purge holdfast, and put them back"
+  die "the holdfast package was removed but not purged, and purging it later would delete your configuration. Back up /etc/holdfast and /var/lib/holdfast, run apt purge holdfast, restore both directories, and try again"
 fi
 
 # Copy and try it first: a full disk or a C library that is too old must not stop a running agent.
@@ -51,7 +51,7 @@ cp -R --preserve=mode,timestamps ".$home" "$home.new"
 # The umask of whoever unpacked the archive may have closed the files.
 chmod -R go+rX,go-w "$home.new"
 [ ! -e /sys/fs/selinux/enforce ] || chcon -t java_exec_t "$home.new/runtime/bin/java" 2>/dev/null || true
-"$home.new/bin/holdfast" version >/dev/null || die "this build does not run here: it needs another processor or a newer C library"
+"$home.new/bin/holdfast" version >/dev/null || die "this build does not run on this host; it requires a different CPU architecture or a newer C library"
 other_files | while read -r file; do
   mkdir -p "/${file%/*}"
   cp -P --remove-destination "$file" "/$file"

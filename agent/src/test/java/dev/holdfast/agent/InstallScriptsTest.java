@@ -128,7 +128,7 @@ class InstallScriptsTest {
         assertThat(root.resolve("output")).content().doesNotContain("Docker");
         write("docker", "activating");
         run(UPGRADE);
-        assertThat(root.resolve("output")).content().contains("waits until Docker has started");
+        assertThat(root.resolve("output")).content().contains("Waiting for Docker to start");
     }
 
     @Test
@@ -207,7 +207,7 @@ class InstallScriptsTest {
         // install.sh calls restorecon midway. The stub removes itself and starts a second installation.
         write("bin/restorecon", "rm \"$0\"; \"$ROOT/tar/install.sh\"; true");
         assertThat(run("tar/install.sh")).isEqualTo("new");
-        assertThat(root.resolve("output")).content().contains("is running already");
+        assertThat(root.resolve("output")).content().contains("is already running");
     }
 
     @Test

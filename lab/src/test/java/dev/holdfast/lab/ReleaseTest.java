@@ -124,7 +124,7 @@ class ReleaseTest {
         offer(OLD);
         Instant began = Instant.now();
         for (Debian host : hosts) {
-            assertThat(on(host, INSTALL)).contains("Next: sudo holdfast init");
+            assertThat(on(host, INSTALL)).contains("To create a cluster, run: sudo holdfast init");
             assertThat(on(host, "apt-get update -o Dir::Etc::SourceList=- 2>&1"))
                     .contains(URL)
                     .doesNotContain("W: ");
@@ -233,9 +233,9 @@ class ReleaseTest {
         Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         on(host, "rm /usr/bin/apt-get /usr/bin/dnf");
         shell("cd site && for file in *.tar.gz; do echo >>$file; done");
-        assertThat(host.run("sh", "-c", INSTALL).err()).contains("the checksum is wrong");
+        assertThat(host.run("sh", "-c", INSTALL).err()).contains("checksum verification failed");
         shell("cd site && sha256sum *.tar.gz >SHA256SUMS");
-        assertThat(host.run("sh", "-c", INSTALL).err()).contains("the signature is wrong");
+        assertThat(host.run("sh", "-c", INSTALL).err()).contains("signature verification failed");
         offer(OLD);
 
         installUpgradeAndRemove(
@@ -248,7 +248,7 @@ class ReleaseTest {
     private static void installUpgradeAndRemove(Lab lab, Debian host, String remove) {
         Host other = lab.host("b");
         AgentProcess.start(other, Router.of(Mode.V2_MULTICAST, 100).holdfast(other));
-        assertThat(on(host, INSTALL)).contains("Next: sudo holdfast init");
+        assertThat(on(host, INSTALL)).contains("To create a cluster, run: sudo holdfast init");
         String config = Router.of(Mode.V2_MULTICAST, 200).holdfast(host.host());
         host.write(CONFIG, config);
         on(host, "systemctl is-enabled holdfast && systemctl start holdfast");
