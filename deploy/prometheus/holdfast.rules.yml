@@ -1,94 +1,107 @@
-# Alerts for Holdfast. All agents of one job count as neighbours: agents of other networks belong into another job.
+# Prometheus alerting rules for Holdfast. The rules treat all agents of one job as one cluster, so scrape each
+# cluster in a separate job.
+#
+# Every agent serves the runbooks, so each runbook_url points to an agent that is up, if there is one.
 groups:
   - name: holdfast
     rules:
-      # Every cause that is worth a message. The agents have left out its effects, and planned work.
+      # One alert per root cause and affected object, however many agents report it. The agents do not export the
+      # consequences of a problem, or problems that are expected during a reboot or maintenance.
       - alert: HoldfastError
-        expr: max by (job, code) (holdfast_problem{severity="error"}) > 0
-        for: 2m # outlasts the effects that linger after their cause
+        expr: max by (job, code, subject, host) (holdfast_problem{severity="error"}) > 0
+        for: 2m # longer than a consequence usually persists after its cause is resolved
         labels:
           severity: critical
         annotations:
-          summary: "Holdfast reports an error: {{ $labels.code }}"
-          description: "holdfast status on any host says what it is, and what to do."
+          summary: "Holdfast reports {{ $labels.code }} for {{ $labels.subject }}{{ if and $labels.host (ne $labels.host $labels.subject) }} on {{ $labels.host }}{{ end }}"
+          description: "Run holdfast status on any host to see the details and the recommended action."
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#{{ $labels.code }}"
 
       - alert: HoldfastWarning
-        expr: max by (job, code) (holdfast_problem{severity="warning"}) > 0
+        expr: max by (job, code, subject, host) (holdfast_problem{severity="warning"}) > 0
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "Holdfast reports a warning: {{ $labels.code }}"
-          description: "holdfast status on any host says what it is, and what to do."
+          summary: "Holdfast reports {{ $labels.code }} for {{ $labels.subject }}{{ if and $labels.host (ne $labels.host $labels.subject) }} on {{ $labels.host }}{{ end }}"
+          description: "Run holdfast status on any host to see the details and the recommended action."
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#{{ $labels.code }}"
 
-      # Agents with a token report on each other. The rules with "unless" stand in while no such agent answers.
+      # The agents of a cluster monitor each other. The rules that refer to this series are fallbacks, which fire only
+      # while Prometheus cannot reach any such agent.
       - record: holdfast:agents_reporting
-        expr: count by (job) (holdfast_peers_configured > 1)
+        expr: count by (job) (holdfast_cluster_members > 1)
 
       - alert: HoldfastAgentDown
-        expr: count by (job) (up{job="holdfast"} == 0) unless on (job) holdfast:agents_reporting
-        for: 5m # outlasts a reboot
+        expr: up{job="holdfast"} == 0 unless on (job) holdfast:agents_reporting
+        for: 5m # longer than a reboot
         labels:
           severity: critical
         annotations:
-          summary: "Agents that can't be asked: {{ $value }}"
-          description: "Their hosts are down or cut off, or they have ended: systemctl status holdfast, sudo journalctl -u holdfast."
+          summary: "The Holdfast agent at {{ $labels.instance }} is unreachable"
+          description: "The host is down or isolated, or its agent has stopped, so it may be unable to take over the VIP. Check the host, and run systemctl status holdfast on it."
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#host-unreachable"
 
-      - alert: HoldfastNotScraped
+      - alert: HoldfastAgentNotScraped
         expr: max by (job) (holdfast_peers_connected) + 1 > sum by (job) (up{job="holdfast"})
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "An agent runs that Prometheus does not reach"
-          description: "Its own problems raise no alert. List all hosts as targets, and open port 9651."
+          summary: "Prometheus does not scrape every running agent of job {{ $labels.job }}"
+          description: "Problems that only the missing agent can detect will not trigger alerts. Add every host as a target, and open TCP port 9651 on it."
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#HoldfastAgentNotScraped"
 
-      - alert: HoldfastAgentHangs
+      - alert: HoldfastAgentUnresponsive
         expr: holdfast_up == 0
         for: 30s
         labels:
           severity: critical
         annotations:
-          summary: "The event loop of the agent at {{ $labels.instance }} does not answer"
-          description: "It holds no role for long in this state: its addresses have a lifetime. Look at the host's load and the agent's log."
+          summary: "The Holdfast agent at {{ $labels.instance }} is unresponsive"
+          description: "Its event loop does not respond, so the host cannot keep or take over the VIP. Check the host's load and the agent's log."
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#HoldfastAgentUnresponsive"
 
       - alert: HoldfastTwoMasters
-        # One host may use an id on several VLANs, and each of them needs its own MASTER.
+        # A host may use the same virtual router ID on several VLANs, each of which needs its own MASTER.
         expr: >-
           count by (job, vrid, family) (holdfast_vrrp_state == 2)
           > max by (job, vrid, family) (count by (job, instance, vrid, family) (holdfast_vrrp_state))
           unless on (job) holdfast:agents_reporting
-        # A lost host keeps its last state until a scrape of it has failed: by default up to 1m and a timeout of 10s.
+        # Prometheus keeps a failed host's last state until a scrape fails, which by default takes up to 70s.
         for: 90s
         labels:
           severity: critical
         annotations:
           summary: "{{ $value }} hosts are MASTER of virtual router {{ $labels.vrid }} ({{ $labels.family }})"
-          description: "They don't hear each other. Look for a firewall that drops IP protocol 112, and for different passwords or keys: holdfast_vrrp_rejected_total tells."
+          description: "The hosts do not receive or accept each other's advertisements, so clients may reach any of them. Check that the firewall allows IP protocol 112, and look for authentication failures in holdfast_vrrp_rejected_total."
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#two-masters"
 
       - alert: HoldfastNoMaster
         expr: >-
           sum by (job, vrid, family) (holdfast_vrrp_state == bool 2)
           < max by (job, vrid, family) (count by (job, instance, vrid, family) (holdfast_vrrp_state))
           unless on (job) holdfast:agents_reporting
-        # After a hand-over, the new MASTER may be scraped a minute later than the old one.
+        # After a handover, the new MASTER may be scraped a minute later than the old one.
         for: 75s
         labels:
           severity: critical
         annotations:
-          summary: "Nobody is MASTER of virtual router {{ $labels.vrid }} ({{ $labels.family }})"
-          description: "Its addresses are nowhere. holdfast status on any of the hosts tells what keeps them in FAULT."
+          summary: "No host is MASTER of virtual router {{ $labels.vrid }} ({{ $labels.family }})"
+          description: "Clients cannot reach its VIPs. Run holdfast status on each host to see why it does not take over."
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#no-master"
 
-      - alert: HoldfastFlapping
-        # In a rolling reboot or update, a host takes over twice at most.
+      - alert: HoldfastVipFlapping
+        # During a rolling reboot or upgrade, each host takes over at most twice.
         expr: >-
           sum by (job, vrrp_instance) (increase(holdfast_vrrp_transitions_total{to="MASTER"}[10m])) > 4.5
           and max by (job, vrrp_instance) (increase(holdfast_vrrp_transitions_total{to="MASTER"}[10m])) > 2.5
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.vrrp_instance }} changed its MASTER {{ $value | printf \"%.0f\" }} times within ten minutes"
-          description: "holdfast history tells why each time."
+          summary: "{{ $labels.vrrp_instance }} has changed its MASTER {{ $value | printf \"%.0f\" }} times in 10 minutes"
+          description: "Each change can interrupt client connections. Run holdfast history to see the reasons."
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#HoldfastVipFlapping"
 
       - alert: HoldfastNoBackup
         expr: >-
@@ -101,24 +114,27 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One host alone is left for virtual router {{ $labels.vrid }} ({{ $labels.family }})"
-          description: "The next failure takes its addresses away."
+          summary: "Only one host is available for virtual router {{ $labels.vrid }} ({{ $labels.family }})"
+          description: "If that host fails, its VIPs become unreachable. Bring the other hosts back, or run holdfast status on them to see why they are in FAULT."
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#no-failover-target"
 
       - alert: HoldfastTrackerDown
-        # A host in FAULT is in maintenance, or has a finding that names the tracker.
-        # A tracker with reverse = true is down on a healthy day, so exclude it: holdfast_tracker_up{name!="NAME"}.
+        # Hosts in FAULT are excluded, because they are in maintenance mode or already report a problem for the tracker.
+        # A tracker with reverse = true is normally down, so exclude it by name: holdfast_tracker_up{name!="NAME"}.
         expr: holdfast_tracker_up == 0 unless on (job, instance) holdfast_vrrp_state == 3
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.kind }} {{ $labels.name }} is down on {{ $labels.instance }}"
-          description: "holdfast status there tells its last result."
+          summary: "The {{ $labels.kind }} tracker {{ $labels.name }} is down on {{ $labels.instance }}"
+          description: "This can lower the host's VRRP priority. Run holdfast status on the host to see the result of the last check."
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#HoldfastTrackerDown"
 
-      - alert: HoldfastForced
-        expr: sum by (job, instance, result) (increase(holdfast_swarm_force_total[1h])) > 0
+      - alert: HoldfastForcedRecovery
+        expr: sum by (job, instance, result) (increase(holdfast_swarm_forced_recoveries_total[1h])) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} re-formed the Swarm by force ({{ $labels.result }})"
-          description: "See its journal, and whether all managers are back: sudo docker node ls."
+          summary: "{{ $labels.instance }} attempted a forced recovery of the Swarm (result: {{ $labels.result }})"
+          description: "The Swarm had lost its quorum. Run holdfast history to see what happened, and docker node ls to check that all managers have rejoined."
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#HoldfastForcedRecovery"

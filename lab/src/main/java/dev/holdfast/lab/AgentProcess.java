@@ -331,12 +331,12 @@ public final class AgentProcess implements AutoCloseable {
         Await.until(
                 "the agent of " + host + " to refuse to heal: " + reason,
                 limit,
-                () -> metric("holdfast_swarm_heal_refusals_total", "reason", reason) > 0);
+                () -> metric("holdfast_swarm_actions_blocked_total", "reason", reason) > 0);
     }
 
     /** How many force calls it says it has made, whatever came of them. */
     public long forceCalls() {
-        return (long) metric("holdfast_swarm_force_total");
+        return (long) metric("holdfast_swarm_forced_recoveries_total");
     }
 
     @Override

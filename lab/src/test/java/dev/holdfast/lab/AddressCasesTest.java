@@ -79,7 +79,7 @@ class AddressCasesTest {
         Await.until(
                 "two ready hosts",
                 SOON,
-                () -> second.metric("holdfast_address_ready_hosts", "address", ADDRESS, "service", "dns") == 2);
+                () -> second.metric("holdfast_service_vip_ready_hosts", "vip", ADDRESS, "service", "dns") == 2);
     }
 
     @Test

@@ -35,11 +35,11 @@ class AddressesTest {
         AgentProcess agent = AgentProcess.start(a, RouterPair.holdfast(a, 200, Duration.ofSeconds(1)));
         RouterPair.VIPS.forEach(vip -> lab.awaitSoleHolder(a, vip, LIMIT));
         // Long enough for an address that nobody renews to be gone.
-        double sent = agent.metric("holdfast_vrrp_adverts_sent_total", "vrrp_instance", "VI_4");
+        double sent = agent.metric("holdfast_vrrp_advertisements_sent_total", "vrrp_instance", "VI_4");
         Await.until(
                 "six more adverts",
                 LIMIT,
-                () -> agent.metric("holdfast_vrrp_adverts_sent_total", "vrrp_instance", "VI_4") >= sent + 6);
+                () -> agent.metric("holdfast_vrrp_advertisements_sent_total", "vrrp_instance", "VI_4") >= sent + 6);
         assertThat(watches).allSatisfy(watch -> assertThat(watch.holdings()).hasSize(1));
 
         Instant alive = Instant.now();
@@ -86,7 +86,7 @@ class AddressesTest {
                     .extracting(conflict -> conflict.path("address").asText())
                     .containsExactlyInAnyOrder(VIP_4, VIP_6);
             assertThat(rival.agent().command("status", "localhost")).contains("vip-conflict", mac, "protocol 112");
-            assertThat(rival.agent().metric("holdfast_vrrp_vip_conflict", "vrrp_instance", "VI_4"))
+            assertThat(rival.agent().metric("holdfast_vrrp_conflicting_vips", "vrrp_instance", "VI_4"))
                     .isOne();
             assertThat(rival.agent().metric("holdfast_vrrp_vip_conflicts_total", "vrrp_instance", "VI_4"))
                     .isOne();
@@ -103,7 +103,7 @@ class AddressesTest {
             Await.untilEqual(
                     "the conflicts in the metrics",
                     LIMIT,
-                    () -> rival.agent().metric("holdfast_vrrp_vip_conflict"),
+                    () -> rival.agent().metric("holdfast_vrrp_conflicting_vips"),
                     0.0);
         }
         routers.leave();

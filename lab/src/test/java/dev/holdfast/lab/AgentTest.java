@@ -89,8 +89,8 @@ class AgentTest {
         Await.until("the state file", LIMIT, () -> agent.stateFile().contains("INSTANCE VI_1 MASTER 200"));
         assertThat(agent.metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_1", "to", "MASTER"))
                 .isOne();
-        double sent = agent.metric("holdfast_vrrp_adverts_sent_total");
-        Await.until("adverts to be counted", LIMIT, () -> agent.metric("holdfast_vrrp_adverts_sent_total") > sent);
+        double sent = agent.metric("holdfast_vrrp_advertisements_sent_total");
+        Await.until("adverts to be counted", LIMIT, () -> agent.metric("holdfast_vrrp_advertisements_sent_total") > sent);
     }
 
     @Test

@@ -173,7 +173,7 @@ class AlertsTest {
         assertThat(untrusted.exit()).isOne();
         assertThat(untrusted.err()).contains("[tls]");
         Await.until("the problem", SOON, () -> b.problems().contains("alerts-failing"));
-        assertThat(b.metric("holdfast_alerts_total", "result", "failure")).isPositive();
+        assertThat(b.metric("holdfast_notifications_total", "result", "failure")).isPositive();
         for (AgentProcess agent : List.of(a, b)) {
             assertThat(untrusted.err() + agent.log() + agent.cluster() + agent.metrics())
                     .doesNotContain(SECRET);

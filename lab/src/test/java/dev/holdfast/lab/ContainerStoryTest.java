@@ -165,7 +165,7 @@ class ContainerStoryTest {
         awaitHealthy(cluster);
 
         System.out.println(cluster.lab().id() + " " + hosts.holdfast().apply(survivor, "history"));
-        prometheus.awaitFiring(LONG, "HoldfastForced");
+        prometheus.awaitFiring(LONG, "HoldfastForcedRecovery");
         assertThat(
                         prometheus.query(
                                 "count_over_time(ALERTS{severity='critical', alertstate='firing', code!='host-unreachable'}[1h])"))

@@ -27,7 +27,7 @@ enum EngineFault implements SwarmTrial.Scenario {
             });
             QuorumLoss.loseForGood(trial, lost(trial));
             trial.agent(survivor).process().awaitLine("quorum recovered", SwarmTrial.RAFT);
-            assertThat(trial.agent(survivor).metric("holdfast_swarm_force_total", "result", "success"))
+            assertThat(trial.agent(survivor).metric("holdfast_swarm_forced_recoveries_total", "result", "success"))
                     .isOne();
             backAgain(trial, 1);
         }

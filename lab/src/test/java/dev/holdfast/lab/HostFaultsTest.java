@@ -94,7 +94,7 @@ class HostFaultsTest {
         Await.until(
                 "refusals to be counted",
                 LIMIT,
-                () -> agent.metric("holdfast_vrrp_rejected_total") + agent.metric("holdfast_vrrp_stray_rejected_total")
+                () -> agent.metric("holdfast_vrrp_rejected_total") + agent.metric("holdfast_vrrp_unmatched_packets_total")
                         >= packets * 0.95);
         for (String reason : List.of("ttl", "version", "type", "length")) {
             assertThat(agent.metric("holdfast_vrrp_rejected_total", "reason", reason))
@@ -102,7 +102,7 @@ class HostFaultsTest {
                     .isPositive();
         }
         for (String reason : List.of("truncated", "unknown_vrid")) {
-            assertThat(agent.metric("holdfast_vrrp_stray_rejected_total", "reason", reason))
+            assertThat(agent.metric("holdfast_vrrp_unmatched_packets_total", "reason", reason))
                     .as(reason)
                     .isPositive();
         }

@@ -79,7 +79,7 @@ class JoinTest {
 
     /** Four adverts take as long as a BACKUP waits. */
     private static void assertAlwaysBackup(AgentProcess... agents) {
-        String received = "holdfast_vrrp_adverts_received_total";
+        String received = "holdfast_vrrp_advertisements_received_total";
         double[] before =
                 Stream.of(agents).mapToDouble(agent -> agent.metric(received)).toArray();
         for (int i = 0; i < agents.length; i++) {

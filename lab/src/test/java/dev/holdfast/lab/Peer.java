@@ -99,7 +99,7 @@ abstract sealed class Peer {
         @Override
         void assertNoComplaint() {
             assertThat(agent().metric("holdfast_vrrp_rejected_total")
-                            + agent().metric("holdfast_vrrp_stray_rejected_total"))
+                            + agent().metric("holdfast_vrrp_unmatched_packets_total"))
                     .as("adverts that %s refused: %s", host, agent().status())
                     .isZero();
             assertThat(agent().metric("holdfast_vrrp_vip_conflicts_total"))
@@ -111,7 +111,7 @@ abstract sealed class Peer {
         void awaitBackup() {
             agent().awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
             Await.until(
-                    host + " to take adverts", LIMIT, () -> agent().metric("holdfast_vrrp_adverts_received_total") > 0);
+                    host + " to take adverts", LIMIT, () -> agent().metric("holdfast_vrrp_advertisements_received_total") > 0);
         }
     }
 

@@ -85,11 +85,11 @@ class PeersTest {
         awaitConnected(agentA, 1);
         awaitConnected(agentB, 1);
         Await.until("a to hear b", LIMIT, () -> heardWithin(agentA, "b", 3));
-        Await.until("two members", LIMIT, () -> agentA.metric("holdfast_peers_configured") == 2);
+        Await.until("two members", LIMIT, () -> agentA.metric("holdfast_cluster_members") == 2);
         Await.until(
                 "c to be refused",
                 LIMIT,
-                () -> agentA.metric("holdfast_peers_refused_total", "reason", "wrong-token") > 0);
+                () -> agentA.metric("holdfast_peers_rejected_total", "reason", "wrong-token") > 0);
         assertThat(agentC.metric("holdfast_peers_connected")).isZero();
         Await.until(
                 "c to say why",
@@ -136,9 +136,9 @@ class PeersTest {
             awaitConnected(agentB, 1);
             awaitConnected(agentA, 1);
         }
-        assertThat(agentA.metric("holdfast_peers_refused_total", "reason", "wrong-token"))
+        assertThat(agentA.metric("holdfast_peers_rejected_total", "reason", "wrong-token"))
                 .isZero();
-        assertThat(agentB.metric("holdfast_peers_refused_total", "reason", "wrong-token"))
+        assertThat(agentB.metric("holdfast_peers_rejected_total", "reason", "wrong-token"))
                 .isZero();
     }
 }

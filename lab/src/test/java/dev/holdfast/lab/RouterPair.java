@@ -249,8 +249,8 @@ final class RouterPair {
         Map<String, Double> sent = new HashMap<>();
         Map<String, Double> heard = new HashMap<>();
         INSTANCES.forEach(instance -> {
-            sent.put(instance, count(first, "holdfast_vrrp_adverts_sent_total", instance));
-            heard.put(instance, count(second, "holdfast_vrrp_adverts_received_total", instance));
+            sent.put(instance, count(first, "holdfast_vrrp_advertisements_sent_total", instance));
+            heard.put(instance, count(second, "holdfast_vrrp_advertisements_received_total", instance));
         });
         long adverts = 2 * LIFETIME.toMillis() / INTERVAL.toMillis();
         // What a watch has read late is no event of now.
@@ -261,10 +261,10 @@ final class RouterPair {
                     LIMIT,
                     () -> INSTANCES.stream()
                             .allMatch(instance -> (!first.isHoldfast()
-                                            || count(first, "holdfast_vrrp_adverts_sent_total", instance)
+                                            || count(first, "holdfast_vrrp_advertisements_sent_total", instance)
                                                     >= sent.getOrDefault(instance, 0.0) + adverts)
                                     && (!second.isHoldfast()
-                                            || count(second, "holdfast_vrrp_adverts_received_total", instance)
+                                            || count(second, "holdfast_vrrp_advertisements_received_total", instance)
                                                     >= heard.getOrDefault(instance, 0.0) + adverts)));
         }
         awaitHolders(Set.of(first));

@@ -47,7 +47,7 @@ class ServiceAddressTest {
         Await.until(
                 "two ready hosts",
                 LIMIT,
-                () -> second.metric("holdfast_address_ready_hosts", "address", ADDRESS, "service", "dns") == 2);
+                () -> second.metric("holdfast_service_vip_ready_hosts", "vip", ADDRESS, "service", "dns") == 2);
         a.docker("stop", Examples.awaitHealthy(a));
         awaitNameServer(b, client, lab);
         assertThat(lab.holders(VIP)).containsExactly(a.host());

@@ -133,11 +133,11 @@ class SignedAdvertsTest {
     }
 
     private static void awaitHeard(AgentProcess agent, int adverts) {
-        double before = agent.metric("holdfast_vrrp_adverts_received_total");
+        double before = agent.metric("holdfast_vrrp_advertisements_received_total");
         Await.until(
                 adverts + " adverts on " + agent.host(),
                 LIMIT,
-                () -> agent.metric("holdfast_vrrp_adverts_received_total") >= before + adverts);
+                () -> agent.metric("holdfast_vrrp_advertisements_received_total") >= before + adverts);
     }
 
     @ParameterizedTest
@@ -162,9 +162,9 @@ class SignedAdvertsTest {
 
         first.terminate();
         lab.awaitSoleHolder(b, Router.VIP, LIMIT);
-        double heard = last.metric("holdfast_vrrp_adverts_received_total");
+        double heard = last.metric("holdfast_vrrp_advertisements_received_total");
         Await.until(
-                "adverts of keepalived", LIMIT, () -> last.metric("holdfast_vrrp_adverts_received_total") > heard + 2);
+                "adverts of keepalived", LIMIT, () -> last.metric("holdfast_vrrp_advertisements_received_total") > heard + 2);
 
         assertThat(last.metric("holdfast_vrrp_rejected_total")).isZero();
         assertThat(last.metric("holdfast_vrrp_transitions_total", "to", "MASTER"))

@@ -24,6 +24,10 @@ class RunbooksTest {
     /** Captures the bold label of a paragraph, provided that text follows it on the same line. */
     private static final Pattern PART = Pattern.compile("(?m)^\\*\\*(Meaning|Impact|Diagnosis|Fix)\\.\\*\\* \\S");
 
+    private static final Path RULES = Path.of("../deploy/prometheus/holdfast.rules.yml");
+    /** Captures the anchor of a rule's link, unless that is the code of whichever finding fires. */
+    private static final Pattern RULE_ANCHOR = Pattern.compile("/runbooks#([\\w-]+)");
+
     private record Entry(String code, String text) {}
 
     static Stream<FindingCode> errorsAndWarnings() {
@@ -31,8 +35,11 @@ class RunbooksTest {
     }
 
     @Test
-    void hasExactlyOneEntryForEachErrorAndWarning() throws IOException {
-        List<String> codes = errorsAndWarnings().map(FindingCode::label).toList();
+    void hasExactlyOneEntryForEachErrorAndWarningAndPrometheusAlert() throws IOException {
+        Stream<String> anchors = RULE_ANCHOR.matcher(Files.readString(RULES)).results().map(link -> link.group(1));
+        List<String> codes = Stream.concat(errorsAndWarnings().map(FindingCode::label), anchors)
+                .distinct()
+                .toList();
 
         assertThat(entries().map(Entry::code)).containsExactlyInAnyOrderElementsOf(codes);
     }

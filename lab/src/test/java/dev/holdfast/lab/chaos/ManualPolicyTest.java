@@ -54,7 +54,7 @@ class ManualPolicyTest {
         Await.until(
                 "only the policy to prevent a forced recovery",
                 LIMIT,
-                () -> agent.metric("holdfast_swarm_heal_plan", "plan", "would-force") == 1);
+                () -> agent.metric("holdfast_swarm_recovery_plan", "plan", "would-force") == 1);
         Await.holdsFor("no forced recovery", Duration.ofSeconds(15), () -> survivor.forceCalls() == 0);
         cluster.note(agent.command("status") + agent.command("status", "localhost"));
 
@@ -62,7 +62,7 @@ class ManualPolicyTest {
         Await.until(
                 "the recovery to restart Docker",
                 LIMIT,
-                () -> agent.metric("holdfast_swarm_cures_total", "action", "restart-docker") == 1);
+                () -> agent.metric("holdfast_swarm_service_repairs_total", "action", "restart-docker") == 1);
         testbed.machines().powerOn(lost);
 
         checker.awaitHealthy();

@@ -13,9 +13,9 @@ final class RequestCounts {
 
     synchronized void increment(String type, PeerReply reply) {
         String result = switch (reply) {
-            case PeerReply.NoAnswer _ -> "no-answer";
-            case PeerReply.Refused _ -> "refused";
-            default -> "answered";
+            case PeerReply.NoAnswer _ -> "failure";
+            case PeerReply.Refused _ -> "rejected";
+            default -> "success";
         };
         counts.computeIfAbsent(type, _ -> new TreeMap<>()).merge(result, 1L, Long::sum);
     }

@@ -6,22 +6,22 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Meters for service addresses: virtual IPs that follow the containers of a Swarm service with the label
+ * Meters for service VIPs: virtual IPs that follow the containers of a Swarm service with the label
  * {@code holdfast.address}.
  */
 final class AddressMeters extends SnapshotMeters<AgentStatus> {
     AddressMeters() {
         gauge(
-                "holdfast.address.held",
-                "1 if this host has the address",
+                "holdfast.service.vip.assigned",
+                "Whether the service VIP is assigned to this host (1) or not (0)",
                 status -> rows(status, address -> address.holders().contains(status.node()) ? 1 : 0));
         gauge(
-                "holdfast.address.ready",
-                "1 if a container for the address is ready on this host",
+                "holdfast.service.vip.ready",
+                "Whether this host runs a ready container for the service VIP (1) or not (0)",
                 status -> rows(status, address -> address.ready().contains(status.node()) ? 1 : 0));
         gauge(
-                "holdfast.address.ready.hosts",
-                "Hosts with a ready container for the address",
+                "holdfast.service.vip.ready.hosts",
+                "Number of hosts that run a ready container for the service VIP",
                 status -> rows(status, address -> address.ready().size()));
     }
 
@@ -29,7 +29,7 @@ final class AddressMeters extends SnapshotMeters<AgentStatus> {
         return status.serviceAddresses().stream()
                 .map(address -> row(
                         value.applyAsLong(address),
-                        "address",
+                        "vip",
                         address.address(),
                         "service",
                         address.service().orElse("")));

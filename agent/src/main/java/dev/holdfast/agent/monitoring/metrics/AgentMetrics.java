@@ -81,7 +81,7 @@ public final class AgentMetrics {
         try {
             return text.get();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("the metrics can't be written: " + e.getCause(), e);
+            throw new IllegalStateException("cannot render the metrics: " + e.getCause(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);

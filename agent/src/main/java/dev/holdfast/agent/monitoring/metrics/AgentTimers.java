@@ -45,24 +45,24 @@ public final class AgentTimers {
     /** Records a healing action that has ended or was cancelled. */
     public void recordAction(Action action, Result result, Duration duration) {
         List<String> tags = List.of("action", action.label(), "result", result.label());
-        record(new Series("holdfast.swarm.action.duration", "Duration of healing actions", tags), duration);
+        record(new Series("holdfast.swarm.action.duration", "Duration of recovery and repair actions in seconds, by action and result", tags), duration);
     }
 
     /** Records one run of the health check with the given configured name. */
     public void recordCheck(TrackerKind kind, String name, boolean success, Duration duration) {
         List<String> tags = List.of("kind", kind.label(), "name", name, "result", success ? "success" : "failure");
-        record(new Series(CHECK_DURATION, "Duration of health checks", tags), duration);
+        record(new Series(CHECK_DURATION, "Duration of tracker checks in seconds, by tracker and result", tags), duration);
     }
 
     /** Records a request to Docker. The endpoint becomes a tag, so it must not contain ids or names. */
     public void recordDockerRequest(String method, String endpoint, ApiReply<?> reply, Duration duration) {
         String result = switch (reply) {
             case ApiReply.Ok<?> _ -> "success";
-            case ApiReply.Refused<?> _ -> "refused";
+            case ApiReply.Refused<?> _ -> "error";
             case ApiReply.Failed<?> _, ApiReply.NotSent<?> _ -> "failure";
         };
         List<String> tags = List.of("method", method, "endpoint", endpoint, "result", result);
-        record(new Series("holdfast.docker.request.duration", "Duration of requests to Docker", tags), duration);
+        record(new Series("holdfast.docker.request.duration", "Duration of Docker API requests in seconds", tags), duration);
     }
 
     /** Sends the buffered samples, and all later ones, to the registry. Must be called only once. */

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /** Meters for the Swarm's state from this node's point of view, and for the healer's decisions and actions. */
 final class HealMeters extends SnapshotMeters<HealerStatus> {
     /**
-     * The actions that restore access to services. They are counted in {@code holdfast.swarm.cures}. All other
+     * The actions that restore access to services. They are counted in {@code holdfast.swarm.service.repairs}. All other
      * actions except the forced new cluster are counted in {@code holdfast.swarm.repairs}.
      */
     private static final Set<Action> SERVICE_REPAIRS = EnumSet.of(
@@ -37,38 +37,50 @@ final class HealMeters extends SnapshotMeters<HealerStatus> {
             Action.REMOVE_LINK);
 
     HealMeters() {
-        gauge("holdfast.swarm.state", "1 for the state that this node sees, 0 for others", HealMeters::stateRows);
-        counter("holdfast.swarm.force", "Calls of force-new-cluster", heal -> resultRows(heal, Action.FORCE));
+        gauge(
+                "holdfast.swarm.state",
+                "State of the Swarm as seen by this node: 1 for the current state and 0 for all others",
+                HealMeters::stateRows);
         counter(
-                "holdfast.swarm.heal.refusals",
-                "Refusals of all rules",
+                "holdfast.swarm.forced.recoveries",
+                "Total number of attempts by this host to force a new cluster, by result",
+                heal -> resultRows(heal, Action.FORCE));
+        counter(
+                "holdfast.swarm.actions.blocked",
+                "Total number of times that a safety check blocked a recovery or repair action, by reason",
                 heal -> rowPerKey("reason", List.of(Reason.values()), Reason::label, heal.refusals()));
         gauge(
                 "holdfast.swarm.managers",
-                "Managers of the Swarm as last known",
+                "Last known number of managers in the Swarm",
                 heal -> singleRow(quorum(heal).members()));
         gauge(
                 "holdfast.swarm.managers.reachable",
-                "Managers that the leader can reach",
+                "Number of managers that the Swarm leader reports as reachable",
                 heal -> singleRow(quorum(heal).votes()));
-        gauge("holdfast.swarm.heal.plan", "1, with the current healing plan and its reason", HealMeters::planRow);
         gauge(
-                "holdfast.swarm.services.missing",
-                "Services with fewer running tasks than wanted",
+                "holdfast.swarm.recovery.plan",
+                "A constant 1, labeled with the current decision about a forced recovery and the reason for it",
+                HealMeters::planRow);
+        gauge(
+                "holdfast.swarm.services.degraded",
+                "Number of services that have fewer running tasks than desired",
                 HealMeters::missingServicesRow);
         gauge(
-                "holdfast.swarm.network.up",
-                "1 if this node's part of the overlay networks is alive",
+                "holdfast.swarm.overlay.up",
+                "Whether overlay networking works on this node (1) or not (0)",
                 heal -> serviceHealth(heal).map(services -> row(services.isNetworkUp() ? 1 : 0)));
         gauge(
-                "holdfast.swarm.service.faults",
-                "Failed checks of published ports and overlay networks, on all nodes",
+                "holdfast.swarm.failing.probes",
+                "Number of probes of published ports and overlay networks that are currently failing, across all nodes",
                 heal -> serviceHealth(heal).map(services -> row(services.countReachabilityFaults())));
         counter(
-                "holdfast.swarm.cures",
-                "Repairs of services that run but are not reachable",
+                "holdfast.swarm.service.repairs",
+                "Total number of actions taken to protect services or restore access to them, such as draining a node or restarting Docker",
                 HealMeters::serviceRepairRows);
-        counter("holdfast.swarm.repairs", "All other calls that change the Swarm", HealMeters::otherRepairRows);
+        counter(
+                "holdfast.swarm.repairs",
+                "Total number of actions that changed the Swarm, other than forced recoveries and service repairs, by action and result",
+                HealMeters::otherRepairRows);
     }
 
     private static Stream<Row> stateRows(HealerStatus heal) {

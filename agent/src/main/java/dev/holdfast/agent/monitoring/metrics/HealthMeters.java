@@ -4,21 +4,25 @@ import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import java.util.EnumMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Meters for overall health: whether the agent responds, and the number of current problems for each finding
- * code.
- */
+/** Meters for overall health: whether the agent responds, and which problems are firing. */
 final class HealthMeters extends SnapshotMeters<Scrape> {
+    /** Bounds the number of time series, for example when all services of a large Swarm fail at once. */
+    private static final int MAX_SUBJECTS_PER_CODE = 20;
+
     HealthMeters() {
-        gauge("holdfast.up", "1 if the event loop answered this scrape", scrape -> singleRow(scrape.up()));
+        gauge(
+                "holdfast.up",
+                "Whether the agent's event loop responded to this scrape (1) or not (0)",
+                scrape -> singleRow(scrape.up()));
         gauge(
                 "holdfast.problem",
-                "Causes that have lasted long enough for a message, and notes, by kind",
+                "Whether a problem is currently firing (1), by code, severity and affected object",
                 scrape -> scrape.status().stream()
                         .flatMap(status -> problemRows(scrape.findings().orElseGet(() -> failedChecks(status)))));
     }
@@ -31,18 +35,37 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
     }
 
     private static Stream<Row> problemRows(List<Finding> findings) {
-        Map<FindingCode, Long> counts = new EnumMap<>(FindingCode.class);
-        // Export zeros too, except for the codes that only the doctor command can find.
-        Stream.of(FindingCode.values())
-                .filter(code -> code.scope() != FindingCode.Scope.DOCTOR)
-                .forEach(code -> counts.put(code, 0L));
-        findings.forEach(finding -> counts.merge(finding.code(), 1L, Long::sum));
-        return counts.entrySet().stream()
-                .map(count -> row(
-                        count.getValue(),
-                        "code",
-                        count.getKey().label(),
-                        "severity",
-                        count.getKey().severity().label()));
+        Map<FindingCode, List<Finding>> byCode = findings.stream().collect(Collectors.groupingBy(Finding::code));
+        return Stream.of(FindingCode.values())
+                .filter(code -> code.scope() != FindingCode.Scope.DOCTOR || byCode.containsKey(code))
+                .flatMap(code -> problemRows(code, byCode.getOrDefault(code, List.of())));
+    }
+
+    /** Returns a row for each affected object, or a single 0 without a subject, so that every code has a series. */
+    private static Stream<Row> problemRows(FindingCode code, List<Finding> findings) {
+        if (findings.isEmpty()) {
+            return Stream.of(problemRow(0, code, /* subject= */ "", /* host= */ ""));
+        }
+        // Sort, so that all agents and all scrapes select the same subjects.
+        List<Row> rows = findings.stream()
+                .sorted(Comparator.comparing(Finding::subject))
+                .map(finding -> problemRow(1, code, finding.subject(), affectedHost(finding)))
+                .distinct()
+                .toList();
+        int excess = rows.size() - MAX_SUBJECTS_PER_CODE;
+        return excess <= 0
+                ? rows.stream()
+                : Stream.concat(
+                        rows.stream().limit(MAX_SUBJECTS_PER_CODE),
+                        Stream.of(problemRow(excess, code, "(others)", /* host= */ "")));
+    }
+
+    /** A cluster-wide problem must have the same labels on every agent that reports it, or it would alert repeatedly. */
+    private static String affectedHost(Finding finding) {
+        return finding.code().scope() == FindingCode.Scope.HOST ? finding.host().orElse("") : "";
+    }
+
+    private static Row problemRow(long value, FindingCode code, String subject, String host) {
+        return row(value, "code", code.label(), "severity", code.severity().label(), "subject", subject, "host", host);
     }
 }

@@ -19,54 +19,69 @@ import java.util.stream.Stream;
  */
 final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
     KeepalivedExporterMeters() {
-        gauge("keepalived.up", "1 if the agent answered this scrape", scrape -> singleRow(scrape.up()));
+        gauge(
+                "keepalived.up",
+                "Whether the agent responded to this scrape (1) or not (0)",
+                scrape -> singleRow(scrape.up()));
         gauge(
                 "keepalived.vrrp.state",
-                "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT",
+                "State of the VRRP instance: 0 = INIT, 1 = BACKUP, 2 = MASTER, 3 = FAULT",
                 scrape -> instances(scrape).flatMap(KeepalivedExporterMeters::stateRows));
         counter(
                 "keepalived.advertisements.received",
-                "Advertisements accepted",
+                "Total number of valid VRRP advertisements received",
                 perInstance(InstanceStatus::advertsReceived));
-        counter("keepalived.advertisements.sent", "Advertisements sent", perInstance(InstanceStatus::advertsSent));
+        counter(
+                "keepalived.advertisements.sent",
+                "Total number of VRRP advertisements sent",
+                perInstance(InstanceStatus::advertsSent));
         counter(
                 "keepalived.become.master",
-                "How often MASTER was entered",
+                "Total number of transitions to MASTER",
                 perInstance(KeepalivedExporterMeters::timesBecameMaster));
         counter(
                 "keepalived.release.master",
-                "How often MASTER was left",
+                "Total number of transitions from MASTER to another state",
                 perInstance(vrrp -> timesBecameMaster(vrrp) - (vrrp.state() == VrrpState.MASTER ? 1 : 0)));
         counter(
                 "keepalived.priority.zero.received",
-                "Resignations accepted",
+                "Total number of valid advertisements received with priority 0",
                 perInstance(InstanceStatus::resignationsReceived));
-        counter("keepalived.priority.zero.sent", "Resignations sent", perInstance(InstanceStatus::resignationsSent));
+        counter(
+                "keepalived.priority.zero.sent",
+                "Total number of advertisements sent with priority 0",
+                perInstance(InstanceStatus::resignationsSent));
         counter(
                 "keepalived.packet.length.errors",
-                "Refused for their length",
+                "Total number of packets rejected because of an invalid length",
                 rejected(RejectReason.TRUNCATED, RejectReason.LENGTH));
-        counter("keepalived.ip.ttl.errors", "Refused for their TTL", rejected(RejectReason.TTL));
-        counter("keepalived.invalid.type.received", "Refused for their type", rejected(RejectReason.TYPE));
+        counter(
+                "keepalived.ip.ttl.errors",
+                "Total number of packets rejected because of an invalid TTL",
+                rejected(RejectReason.TTL));
+        counter(
+                "keepalived.invalid.type.received",
+                "Total number of packets rejected because of an invalid type",
+                rejected(RejectReason.TYPE));
         counter(
                 "keepalived.address.list.errors",
-                "Refused for their addresses",
+                "Total number of packets rejected because of a mismatched address list",
                 rejected(RejectReason.ADDRESS_LIST, RejectReason.FOREIGN_ROUTER));
         counter(
                 "keepalived.advertisements.interval.errors",
-                "Refused for their interval",
+                "Total number of packets rejected because of a mismatched or invalid advertisement interval",
                 rejected(RejectReason.ADVERT_INTERVAL, RejectReason.ZERO_INTERVAL));
         counter(
                 "keepalived.authentication.invalid",
-                "Always 0: an unknown type counts as a mismatch",
+                "Always 0, because an unknown authentication type is counted as a mismatch",
                 perInstance(_ -> 0));
         counter(
                 "keepalived.authentication.mismatch",
-                "Refused for their authentication type",
+                "Total number of packets rejected because of a mismatched authentication type",
                 rejected(RejectReason.AUTH_TYPE));
         counter(
                 "keepalived.authentication.failure",
-                "Refused for their password or HMAC",
+                "Total number of packets rejected because of a wrong password or HMAC",
                 rejected(
                         RejectReason.AUTH_DATA,
                         RejectReason.HMAC_MISSING,
@@ -75,8 +90,14 @@ final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
                         RejectReason.HMAC_UNKNOWN_KEY,
                         RejectReason.HMAC_BAD,
                         RejectReason.HMAC_REPLAY));
-        gauge("keepalived.script.status", "0 BAD, 1 GOOD", perScript(TrackerAndHookMeters::upValue));
-        gauge("keepalived.script.state", "Always 0, idle", perScript(_ -> 0));
+        gauge(
+                "keepalived.script.status",
+                "Status of the track script: 0 = BAD, 1 = GOOD",
+                perScript(TrackerAndHookMeters::upValue));
+        gauge(
+                "keepalived.script.state",
+                "Always 0 (idle), because Holdfast does not export whether a track script is running",
+                perScript(_ -> 0));
     }
 
     private static Stream<InstanceStatus> instances(Scrape scrape) {

@@ -9,14 +9,20 @@ import java.util.stream.Stream;
 final class PeerMeters extends SnapshotMeters<PeersStatus> {
     PeerMeters() {
         gauge(
-                "holdfast.peers.configured",
-                "Members of the cluster, this one included",
+                "holdfast.cluster.members",
+                "Number of hosts in the Holdfast cluster, including this one",
                 peers -> singleRow(peers.configured()));
-        gauge("holdfast.peers.connected", "Other agents that can be asked now", peers -> singleRow(peers.connected()));
-        counter("holdfast.peers.requests", "Requests to other agents", PeerMeters::requestRows);
+        gauge(
+                "holdfast.peers.connected",
+                "Number of other agents that this agent is connected to",
+                peers -> singleRow(peers.connected()));
         counter(
-                "holdfast.peers.refused",
-                "Connections and messages of other agents that were refused",
+                "holdfast.peers.requests",
+                "Total number of requests sent to other agents, by type and result",
+                PeerMeters::requestRows);
+        counter(
+                "holdfast.peers.rejected",
+                "Total number of failed or rejected connections and messages between this agent and others, by reason",
                 PeerMeters::refusalRows);
     }
 

@@ -5,29 +5,29 @@ import dev.holdfast.agent.monitoring.status.HttpRefusal;
 import java.util.stream.Stream;
 
 /**
- * Meters for the agent process: its version, reloads, alert deliveries, refused HTTP requests and dropped log
+ * Meters for the agent process: its version, reloads, notifications, rejected HTTP requests and dropped log
  * lines.
  */
 final class ProcessMeters extends SnapshotMeters<AgentStatus> {
     ProcessMeters() {
         gauge(
                 "holdfast.build.info",
-                "1, with the running version",
+                "A constant 1, labeled with the version of the running agent",
                 status -> singleRow(1, "version", status.version()));
         counter(
                 "holdfast.reloads",
-                "Configuration reloads",
+                "Total number of configuration reloads, by result",
                 status -> Stream.of(
                         row(status.process().reloads(), "result", "success"),
-                        row(status.process().reloadsRefused(), "result", "refused")));
+                        row(status.process().reloadsRefused(), "result", "failure")));
         counter(
-                "holdfast.alerts",
-                "Messages delivered, and attempts that failed",
+                "holdfast.notifications",
+                "Total number of attempts to deliver a notification, by result",
                 status -> successAndFailureRows(
                         status.alerts().delivered(), status.alerts().failed()));
         counter(
-                "holdfast.http.refused",
-                "Refused HTTP requests",
+                "holdfast.http.rejected",
+                "Total number of HTTP requests and connections that were rejected, by reason",
                 status -> rowPerKey(
                         "reason",
                         Stream.of(HttpRefusal.values()).map(HttpRefusal::label).toList(),
@@ -35,7 +35,7 @@ final class ProcessMeters extends SnapshotMeters<AgentStatus> {
                         status.process().httpRefusals()));
         counter(
                 "holdfast.log.lines.dropped",
-                "Log lines that nobody read in time",
+                "Total number of log lines that were dropped because the log output could not keep up",
                 status -> singleRow(status.process().logLinesDropped()));
     }
 }

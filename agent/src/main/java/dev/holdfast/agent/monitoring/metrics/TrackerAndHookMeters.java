@@ -18,7 +18,7 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
     TrackerAndHookMeters() {
         gauge(
                 "holdfast.tracker.up",
-                "1 up, 0 down; absent before the first result",
+                "Whether the tracker is up (1) or down (0). Absent until its first check has finished",
                 status -> trackersWithResult(status)
                         .map(tracker -> row(
                                 upValue(tracker),
@@ -28,7 +28,7 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
                                 tracker.kind().label())));
         gauge(
                 "holdfast.tracker.value",
-                "The number in a tracked file",
+                "Current value of a tracked file",
                 status -> trackersWithResult(status)
                         .filter(tracker -> tracker.kind() == TrackerKind.FILE)
                         .map(tracker -> row(tracker.value(), "name", tracker.name())));
@@ -37,16 +37,25 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
                 status.hooks().failed().getOrDefault(subject, 0L));
         BiFunction<AgentStatus, String, Stream<Row>> dropped =
                 (status, subject) -> singleRow(status.hooks().dropped().getOrDefault(subject, 0L));
-        counter("holdfast.notify.runs", "Notify hooks that ran", perInstance(runs));
-        counter("holdfast.notify.dropped", "Hooks ended because too many waited or ran", perInstance(dropped));
-        counter("holdfast.notify.group.runs", "Notify hooks of sync groups that ran", perGroup(runs));
+        counter(
+                "holdfast.notify.runs",
+                "Total number of notify hook runs for the VRRP instance, by result",
+                perInstance(runs));
+        counter(
+                "holdfast.notify.dropped",
+                "Total number of notify hooks of the VRRP instance that were dropped or killed because too many were queued or running",
+                perInstance(dropped));
+        counter(
+                "holdfast.notify.group.runs",
+                "Total number of notify hook runs for the sync group, by result",
+                perGroup(runs));
         counter(
                 "holdfast.notify.group.dropped",
-                "Hooks of sync groups ended because too many waited or ran",
+                "Total number of notify hooks of the sync group that were dropped or killed because too many were queued or running",
                 perGroup(dropped));
         counter(
                 "holdfast.notify.events.lost",
-                "Transitions that the reader of the FIFO missed",
+                "Total number of events that could not be delivered to the reader of the notify FIFO",
                 status -> singleRow(status.process().fifoEventsLost()));
     }
 

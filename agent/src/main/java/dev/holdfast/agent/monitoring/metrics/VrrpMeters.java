@@ -14,55 +14,58 @@ import java.util.stream.Stream;
 /** Meters for the VRRP instances and their sync groups: state, priority, advertisements and address conflicts. */
 final class VrrpMeters extends SnapshotMeters<AgentStatus> {
     VrrpMeters() {
-        gauge("holdfast.vrrp.state", "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT", perInstance(VrrpMeters::stateRow));
+        gauge(
+                "holdfast.vrrp.state",
+                "State of the VRRP instance: 0 = INIT, 1 = BACKUP, 2 = MASTER, 3 = FAULT",
+                perInstance(VrrpMeters::stateRow));
         gauge(
                 "holdfast.vrrp.priority",
-                "Effective priority, 1..255",
+                "Effective VRRP priority, including tracker weights, from 1 to 255",
                 perInstance(vrrp -> singleRow(vrrp.effectivePriority())));
         gauge(
-                "holdfast.vrrp.addresses.held",
-                "Virtual addresses on the interface now",
+                "holdfast.vrrp.vips.assigned",
+                "Number of the instance's VIPs that are currently assigned to this host",
                 perInstance(vrrp -> singleRow(vrrp.heldAddresses().size())));
         counter(
                 "holdfast.vrrp.transitions",
-                "How often a state was entered",
+                "Total number of VRRP state transitions, by new state",
                 perInstance(vrrp -> rowPerKey("to", List.of(VrrpState.values()), VrrpState::name, vrrp.transitions())));
         counter(
-                "holdfast.vrrp.adverts.sent",
-                "Advertisements sent",
+                "holdfast.vrrp.advertisements.sent",
+                "Total number of VRRP advertisements sent",
                 perInstance(vrrp -> singleRow(vrrp.advertsSent())));
         counter(
-                "holdfast.vrrp.adverts.received",
-                "Advertisements accepted",
+                "holdfast.vrrp.advertisements.received",
+                "Total number of valid VRRP advertisements received",
                 perInstance(vrrp -> singleRow(vrrp.advertsReceived())));
         counter(
-                "holdfast.vrrp.resignations.sent",
-                "Advertisements sent with priority 0",
+                "holdfast.vrrp.priority.zero.sent",
+                "Total number of advertisements sent with priority 0, which gives up the MASTER role",
                 perInstance(vrrp -> singleRow(vrrp.resignationsSent())));
         counter(
-                "holdfast.vrrp.resignations.received",
-                "Advertisements accepted with priority 0",
+                "holdfast.vrrp.priority.zero.received",
+                "Total number of valid advertisements received with priority 0",
                 perInstance(vrrp -> singleRow(vrrp.resignationsReceived())));
         counter(
                 "holdfast.vrrp.rejected",
-                "Datagrams refused",
+                "Total number of VRRP packets for the instance that were rejected, by reason",
                 perInstance(vrrp ->
                         rowPerKey("reason", List.of(RejectReason.values()), RejectReason::label, vrrp.rejected())));
         gauge(
-                "holdfast.vrrp.vip.conflict",
-                "Virtual addresses that another host holds too, now",
+                "holdfast.vrrp.conflicting.vips",
+                "Number of the instance's VIPs that another host is currently using as well",
                 perInstance(vrrp -> singleRow(vrrp.conflicts().size())));
         counter(
                 "holdfast.vrrp.vip.conflicts",
-                "Other holders found while MASTER",
+                "Total number of times that another host was found using a VIP while this host was MASTER",
                 perInstance(vrrp -> singleRow(vrrp.conflictsFound())));
         counter(
-                "holdfast.vrrp.stray.rejected",
-                "Datagrams refused that belong to no instance",
+                "holdfast.vrrp.unmatched.packets",
+                "Total number of VRRP packets that were rejected without matching any instance, by reason",
                 VrrpMeters::strayRejectRows);
         gauge(
                 "holdfast.vrrp.group.state",
-                "Sync group: 0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT",
+                "State of the sync group: 0 = INIT, 1 = BACKUP, 2 = MASTER, 3 = FAULT",
                 status -> status.vrrp().groups().stream()
                         .map(group -> row(group.state().code(), "group", group.name())));
     }

@@ -226,7 +226,7 @@ class PeerMessengerTest {
                         refused -> assertThat(refused.reason()).isEqualTo(PeerRequestRouter.NOT_A_MANAGER));
         assertThat(a.ask("nobody", new PeerRequest.Reach(MANAGER), TIMEOUT)).isInstanceOf(PeerReply.NoAnswer.class);
         assertThat(a.status().requests().get("reach"))
-                .isEqualTo(Map.of("answered", 2L, "refused", 1L, "no-answer", 1L));
+                .isEqualTo(Map.of("success", 2L, "rejected", 1L, "failure", 1L));
     }
 
     @Test

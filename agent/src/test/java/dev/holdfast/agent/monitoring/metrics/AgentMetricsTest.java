@@ -6,6 +6,8 @@ import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.plan.Action;
 import java.io.IOException;
 import java.time.Duration;
@@ -14,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the Prometheus output. The expected values are the arbitrary counters of {@link SampleAgentStatus}. */
@@ -29,45 +33,89 @@ class AgentMetricsTest {
                         "holdfast_build_info{version=\"1.2.3\"} 1",
                         "holdfast_vrrp_state{family=\"ipv4\",interface=\"eth0\",vrid=\"51\",vrrp_instance=\"VI_1\"} 2.0",
                         "holdfast_vrrp_priority{vrrp_instance=\"VI_1\"} 90.0",
-                        "holdfast_vrrp_addresses_held{vrrp_instance=\"VI_1\"} 1.0",
+                        "holdfast_vrrp_vips_assigned{vrrp_instance=\"VI_1\"} 1.0",
                         "holdfast_vrrp_transitions_total{to=\"MASTER\",vrrp_instance=\"VI_1\"} 4.0",
                         "holdfast_vrrp_transitions_total{to=\"FAULT\",vrrp_instance=\"VI_1\"} 0.0",
-                        "holdfast_vrrp_adverts_sent_total{vrrp_instance=\"VI_1\"} 12.0",
-                        "holdfast_vrrp_adverts_received_total{vrrp_instance=\"VI_1\"} 34.0",
-                        "holdfast_vrrp_resignations_sent_total{vrrp_instance=\"VI_1\"} 1.0",
-                        "holdfast_vrrp_resignations_received_total{vrrp_instance=\"VI_1\"} 2.0",
+                        "holdfast_vrrp_advertisements_sent_total{vrrp_instance=\"VI_1\"} 12.0",
+                        "holdfast_vrrp_advertisements_received_total{vrrp_instance=\"VI_1\"} 34.0",
+                        "holdfast_vrrp_priority_zero_sent_total{vrrp_instance=\"VI_1\"} 1.0",
+                        "holdfast_vrrp_priority_zero_received_total{vrrp_instance=\"VI_1\"} 2.0",
                         "holdfast_vrrp_rejected_total{reason=\"auth_data\",vrrp_instance=\"VI_1\"} 5.0",
                         "holdfast_vrrp_rejected_total{reason=\"ttl\",vrrp_instance=\"VI_1\"} 0.0",
-                        "holdfast_vrrp_vip_conflict{vrrp_instance=\"VI_1\"} 1.0",
+                        "holdfast_vrrp_conflicting_vips{vrrp_instance=\"VI_1\"} 1.0",
                         "holdfast_vrrp_vip_conflicts_total{vrrp_instance=\"VI_1\"} 2.0",
-                        "holdfast_vrrp_stray_rejected_total{interface=\"eth1\",reason=\"unknown_vrid\"} 6.0",
+                        "holdfast_vrrp_unmatched_packets_total{interface=\"eth1\",reason=\"unknown_vrid\"} 6.0",
                         "holdfast_tracker_up{kind=\"script\",name=\"api\"} 0.0",
                         "holdfast_notify_runs_total{result=\"success\",vrrp_instance=\"VI_1\"} 2.0",
                         "holdfast_notify_runs_total{result=\"failure\",vrrp_instance=\"VI_1\"} 1.0",
                         "holdfast_notify_dropped_total{vrrp_instance=\"VI_1\"} 9.0",
                         "holdfast_swarm_state{state=\"NO_LEADER\"} 1.0",
                         "holdfast_swarm_state{state=\"HAS_LEADER\"} 0.0",
-                        "holdfast_swarm_force_total{result=\"success\"} 1.0",
-                        "holdfast_swarm_force_total{result=\"failure\"} 0.0",
-                        "holdfast_swarm_heal_refusals_total{reason=\"docker-unavailable\"} 3.0",
+                        "holdfast_swarm_forced_recoveries_total{result=\"success\"} 1.0",
+                        "holdfast_swarm_forced_recoveries_total{result=\"failure\"} 0.0",
+                        "holdfast_swarm_actions_blocked_total{reason=\"docker-unavailable\"} 3.0",
                         "holdfast_swarm_managers 0.0",
-                        "holdfast_peers_configured 3.0",
+                        "holdfast_cluster_members 3.0",
                         "holdfast_peers_connected 1.0",
-                        "holdfast_peers_requests_total{result=\"answered\",type=\"report\"} 7.0",
-                        "holdfast_peers_refused_total{reason=\"wrong-token\"} 8.0",
-                        "holdfast_peers_refused_total{reason=\"not-tls\"} 0.0",
+                        "holdfast_peers_requests_total{result=\"success\",type=\"report\"} 7.0",
+                        "holdfast_peers_rejected_total{reason=\"wrong-token\"} 8.0",
+                        "holdfast_peers_rejected_total{reason=\"not-tls\"} 0.0",
                         "holdfast_swarm_managers_reachable 0.0",
-                        "holdfast_swarm_heal_plan{plan=\"refuse\",reason=\"docker-unavailable\"} 1.0",
+                        "holdfast_swarm_recovery_plan{plan=\"refuse\",reason=\"docker-unavailable\"} 1.0",
                         "holdfast_reloads_total{result=\"success\"} 1.0",
-                        "holdfast_reloads_total{result=\"refused\"} 2.0",
+                        "holdfast_reloads_total{result=\"failure\"} 2.0",
                         "holdfast_log_lines_dropped_total 3.0",
-                        "holdfast_http_refused_total{reason=\"too-many-connections\"} 0.0",
-                        "holdfast_http_refused_total{reason=\"slow-reader\"} 6.0")
+                        "holdfast_http_rejected_total{reason=\"too-many-connections\"} 0.0",
+                        "holdfast_http_rejected_total{reason=\"slow-reader\"} 6.0")
                 .anyMatch(line -> line.startsWith("jvm_memory_used_bytes"));
         assertThat(text).as("names that promtool rejects").doesNotContain("process_cpu_time_ns", "system_cpu_count");
         // The sample's second tracker has no result yet, and so is not exported.
         assertThat(text.lines().filter(line -> line.startsWith("holdfast_tracker_up")))
                 .hasSize(1);
+    }
+
+    @Test
+    void labelsEachProblemWithAffectedObject() {
+        List<Finding> findings = List.of(
+                finding(FindingCode.HOST_UNREACHABLE, "cube02"),
+                finding(FindingCode.HOST_UNREACHABLE, "cube03"),
+                // Every agent reports this one, so the reporting host must not become a label.
+                finding(FindingCode.SERVICE_DEGRADED, "shop_web").asLocal("cube01"),
+                finding(FindingCode.INSTANCE_FAULT, "VI_1").asLocal("cube01"));
+
+        assertThat(firingProblems(findings))
+                .containsExactly(
+                        "holdfast_problem{code=\"host-unreachable\",host=\"\",severity=\"error\",subject=\"cube02\"} 1.0",
+                        "holdfast_problem{code=\"host-unreachable\",host=\"\",severity=\"error\",subject=\"cube03\"} 1.0",
+                        "holdfast_problem{code=\"instance-fault\",host=\"cube01\",severity=\"warning\",subject=\"VI_1\"} 1.0",
+                        "holdfast_problem{code=\"service-degraded\",host=\"\",severity=\"error\",subject=\"shop_web\"} 1.0");
+    }
+
+    @Test
+    void limitsSubjectsPerCodeWithoutHidingOtherCodes() {
+        List<Finding> findings = Stream.concat(
+                        IntStream.range(0, 500).mapToObj(n -> finding(FindingCode.SERVICE_DEGRADED, "service" + n)),
+                        Stream.of(finding(FindingCode.HOST_UNREACHABLE, "cube02")))
+                .toList();
+
+        assertThat(firingProblems(findings))
+                .hasSize(22)
+                .contains(
+                        "holdfast_problem{code=\"host-unreachable\",host=\"\",severity=\"error\",subject=\"cube02\"} 1.0",
+                        "holdfast_problem{code=\"service-degraded\",host=\"\",severity=\"error\",subject=\"(others)\"} 480.0")
+                .isEqualTo(firingProblems(findings.reversed()));
+    }
+
+    private static Finding finding(FindingCode code, String subject) {
+        return new Finding(code, subject, "A title", List.of());
+    }
+
+    private static List<String> firingProblems(List<Finding> findings) {
+        AgentMetrics metrics = new AgentMetrics(
+                new AgentTimers(), () -> Optional.of(STATUS), () -> Optional.of(findings), () -> false);
+        return holdfastSamples(metrics).stream()
+                .filter(line -> line.startsWith("holdfast_problem") && !line.endsWith(" 0.0"))
+                .toList();
     }
 
     @Test
@@ -155,9 +203,9 @@ class AgentMetricsTest {
     }
 
     @Test
-    void countsEveryRefusalAndEveryAction() {
+    void countsEveryBlockedAndExecutedAction() {
         String text = scrape(Optional.of(STATUS), /* keepalivedNames= */ false);
-        assertThat(text).contains("holdfast_swarm_heal_refusals_total{reason=\"better-candidate\"} 2.0");
+        assertThat(text).contains("holdfast_swarm_actions_blocked_total{reason=\"better-candidate\"} 2.0");
         assertThat(EnumSet.complementOf(EnumSet.of(Action.FORCE)))
                 .allMatch(action -> text.contains("_total{action=\"" + action.label() + "\""));
     }

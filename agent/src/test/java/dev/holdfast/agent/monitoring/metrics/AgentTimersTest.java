@@ -43,7 +43,7 @@ class AgentTimersTest {
         assertThat(createRegistry().scrape().lines())
                 .contains(
                         count + "{endpoint=\"/nodes\",method=\"GET\",result=\"success\"} 1",
-                        count + "{endpoint=\"/swarm\",method=\"GET\",result=\"refused\"} 1",
+                        count + "{endpoint=\"/swarm\",method=\"GET\",result=\"error\"} 1",
                         count + "{endpoint=\"/info\",method=\"GET\",result=\"failure\"} 1");
     }
 

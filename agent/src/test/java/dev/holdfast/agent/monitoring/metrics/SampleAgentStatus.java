@@ -138,7 +138,7 @@ final class SampleAgentStatus {
                 /* detail= */ "",
                 /* configured= */ 3,
                 List.of(Reports.connectedPeer("b", "10.0.0.2:9652"), PeersStatus.Peer.neverContacted("c")),
-                Map.of("report", Map.of("answered", 7L)),
+                Map.of("report", Map.of("success", 7L)),
                 Map.of(PeerRefusal.WRONG_TOKEN.label(), 8L),
                 /* duplicateNames= */ Map.of(),
                 /* awaitsSigning= */ false);

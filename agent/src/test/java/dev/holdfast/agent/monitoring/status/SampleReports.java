@@ -236,7 +236,7 @@ final class SampleReports {
                 "listening",
                 /* configured= */ 3,
                 List.of(peer),
-                Map.of("report", Map.of("answered", 7L)),
+                Map.of("report", Map.of("success", 7L)),
                 Map.of("wrong-token", 8L),
                 Map.of("b", List.of("10.0.0.2", "10.0.0.4")),
                 /* awaitsSigning= */ true);
