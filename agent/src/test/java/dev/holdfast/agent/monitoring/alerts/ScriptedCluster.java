@@ -92,7 +92,7 @@ public final class ScriptedCluster {
     private final StringBuilder transcript = new StringBuilder();
     private final StringBuilder log = new StringBuilder();
     private final List<String> urgentTitles = new ArrayList<>();
-    private int messageCount;
+    private final List<AlertMessage> messages = new ArrayList<>();
     private boolean strayAdverts;
 
     public ScriptedSwarm swarm() {
@@ -114,7 +114,11 @@ public final class ScriptedCluster {
     }
 
     public int messageCount() {
-        return messageCount;
+        return messages.size();
+    }
+
+    List<AlertMessage> messages() {
+        return messages;
     }
 
     public List<String> urgentTitles() {
@@ -156,7 +160,7 @@ public final class ScriptedCluster {
     private void deliver(AlertMessage message) {
         boolean urgent = message.level() == Event.Level.ERROR;
         write((urgent ? "URGENT MESSAGE: " : "MESSAGE: ") + message.title(), message.text());
-        messageCount++;
+        messages.add(message);
         if (urgent) {
             urgentTitles.add(message.title());
         }
@@ -247,7 +251,9 @@ public final class ScriptedCluster {
             holder = Optional.empty();
             state = VrrpState.BACKUP;
             stateSince = now;
+            List<ActionHistory.Entry> journal = world.history().entries();
             world = World.initial(now, world.config(), world.persistentState());
+            journal.forEach(entry -> apply(new Observation.ActionRecorded(entry)));
             policy = new AlertPolicy(RECEIVER, now);
             tracker.resume(history.recordStart(justBooted), now);
         }
@@ -448,8 +454,12 @@ public final class ScriptedCluster {
                     .running()
                     .filter(entry -> entry.startedAt().hasReachedAge(ScriptedSwarm.durationOf(entry.operation()), now))
                     .ifPresent(entry -> {
-                        swarm.execute(node, entry.operation());
-                        apply(new Observation.ActionRecorded(entry.end(Result.SUCCESS, "", now)));
+                        Optional<String> error = swarm.findError(entry.action());
+                        if (error.isEmpty()) {
+                            swarm.execute(node, entry.operation());
+                        }
+                        Result result = error.isEmpty() ? Result.SUCCESS : Result.FAILURE;
+                        apply(new Observation.ActionRecorded(entry.end(result, error.orElse(""), now)));
                     });
             if (round != null) {
                 round.pollIntervals().forEach((key, interval) -> poll(key.query(), interval));
@@ -473,6 +483,21 @@ public final class ScriptedCluster {
                     .running()
                     .filter(entry -> entry.action() == Action.FORCE)
                     .ifPresent(entry -> round = round.withPlan(Rules.FORCE, entry.act()));
+        }
+
+        boolean isRestartingDocker() {
+            return world.history()
+                    .running()
+                    .filter(entry -> entry.action() == Action.RESTART_DOCKER)
+                    .isPresent();
+        }
+
+        /** Stops the agent as the restart of Docker does to a container, before it has learned the result. */
+        void stopWithDocker() {
+            ActionHistory.Entry restart = world.history().running().orElseThrow();
+            stopAgent();
+            swarm.execute(node, restart.operation());
+            apply(new Observation.ActionRecorded(restart.end(Result.UNKNOWN, "", restart.startedAt())));
         }
 
         private void log(String line) {

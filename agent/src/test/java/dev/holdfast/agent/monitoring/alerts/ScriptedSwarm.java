@@ -23,6 +23,7 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
@@ -62,6 +63,8 @@ public final class ScriptedSwarm {
     private Node leader;
     private Timestamp leaderSince;
     private long version = 1;
+    private final Map<Action, String> errors = new HashMap<>();
+    private Optional<String> restartObstacle = Optional.empty();
 
     /** A host's engine, and its entry in the Swarm. */
     final class Node {
@@ -367,6 +370,19 @@ public final class ScriptedSwarm {
         services.forEach(Service::schedule);
     }
 
+    /** Makes every operation of this kind fail with the given error. */
+    void fail(Action action, String error) {
+        errors.put(action, error);
+    }
+
+    Optional<String> findError(Action action) {
+        return Optional.ofNullable(errors.get(action));
+    }
+
+    void setRestartObstacle(Optional<String> obstacle) {
+        restartObstacle = obstacle;
+    }
+
     /** Returns how long Docker takes for the operation. */
     static Duration durationOf(Operation operation) {
         return Duration.ofSeconds(
@@ -484,7 +500,7 @@ public final class ScriptedSwarm {
                     case Query.CheckStandaloneContainers _ -> List.of();
                     case Query.ListStandaloneContainers _, Query.FindDroppedChanges _ -> new ApiReply.Ok<>(List.of());
                     case Query.InspectDaemon _ ->
-                        new ApiReply.Ok<>(new DaemonInfo(Optional.of(self.startedAt.toString()), Optional.empty()));
+                        new ApiReply.Ok<>(new DaemonInfo(Optional.of(self.startedAt.toString()), restartObstacle));
                     case Query.InspectOverlay _ ->
                         new ApiReply.Ok<>(
                                 new Overlay(reached.map(node -> node.address).collect(Collectors.toSet()), Set.of()));

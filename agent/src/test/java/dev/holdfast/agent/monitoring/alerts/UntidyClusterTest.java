@@ -1,0 +1,184 @@
+package dev.holdfast.agent.monitoring.alerts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
+import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.swarm.core.plan.Action;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the notifications and the history of a cluster that has leftovers, or whose incidents do not end cleanly. */
+class UntidyClusterTest {
+    private final ScriptedCluster cluster = new ScriptedCluster();
+    private final Host cube01 = cluster.hosts().get(0);
+    private final Host cube02 = cluster.hosts().get(1);
+    private final Host cube03 = cluster.hosts().get(2);
+
+    @BeforeEach
+    void start() {
+        cluster.swarm().deploy("shop_web", "cube01");
+        cluster.hosts().forEach(Host::join);
+        cluster.hosts().forEach(host -> host.startAgent(false));
+        cluster.run(180);
+    }
+
+    @Test
+    void resolvesAnIncidentDespiteAForgottenService() {
+        cluster.swarm().deploy("old", "cube02").setCrashing(true);
+        cluster.run(300);
+        cube03.setPlugged(false);
+        cluster.run(40);
+        cube03.setPlugged(true);
+        cluster.run(90);
+
+        assertThat(cluster.messages()).hasSize(3);
+        assertThat(lastMessage().title()).isEqualTo("Resolved: cube03 is reachable again");
+        assertThat(lastMessage().text()).contains("\nStill open: old ");
+    }
+
+    @Test
+    void reportsARejectedRecoveryWithin30Seconds() {
+        cluster.swarm().fail(Action.FORCE, "Docker answered 403: Forbidden");
+        loseQuorum();
+        runUntil(() -> hasEvent(Event.Kind.FORCED));
+        cluster.run(25);
+
+        assertThat(lastMessage().level()).isEqualTo(Event.Level.ERROR);
+        assertThat(lastMessage().text()).contains("Docker answered 403: Forbidden", "sudo holdfast heal now");
+        assertThat(history()).contains("The recovery on cube03 failed after 15 s.");
+
+        List.of(cube01, cube02).forEach(Host::boot);
+        cluster.run(400);
+        assertThat(cluster.messages()).hasSize(3);
+        assertThat(lastMessage().title()).startsWith("Resolved: ");
+        assertThat(lastMessage().text()).doesNotContain("Still open");
+    }
+
+    @Test
+    void reportsARecoveryThatNeedsAnOperatorWithin30Seconds() {
+        cluster.swarm().setRestartObstacle(Optional.of("the container's restart policy is not always"));
+        loseQuorum();
+        runUntil(() -> hasEvent(Event.Kind.FORCED));
+        cluster.run(25);
+
+        assertThat(lastMessage().level()).isEqualTo(Event.Level.ERROR);
+        assertThat(lastMessage().text()).contains("restart policy is not always", "sudo systemctl restart docker");
+
+        cluster.swarm().setRestartObstacle(Optional.empty());
+        cluster.run(240);
+        assertThat(lastMessage().title()).isEqualTo("cube03 has recovered the Swarm");
+    }
+
+    @Test
+    void reportsARecoveryWhoseStepKeepsFailing() {
+        cluster.swarm().fail(Action.DRAIN, "Docker answered 403: Forbidden");
+        loseQuorum();
+        runUntil(() -> hasEvent(Event.Kind.FORCED));
+        cluster.run(30);
+
+        assertThat(lastMessage().level()).isEqualTo(Event.Level.ERROR);
+        assertThat(lastMessage().text()).contains("Docker answered 403: Forbidden");
+    }
+
+    @Test
+    void recordsTheOutcomeOfARecoveryThatRestartsTheAgent() {
+        loseQuorum();
+        runUntil(cube03::isRestartingDocker);
+        cube03.stopWithDocker();
+        cluster.run(10);
+        cube03.startAgent(false);
+        cluster.run(120);
+
+        assertThat(history())
+                .filteredOn(line -> line.matches("cube03 recovered the Swarm in (\\d+ min )?\\d+ s\\..*"))
+                .hasSize(1);
+    }
+
+    @Test
+    void reportsAPowerFailureOfAllHostsOnce() {
+        cluster.hosts().forEach(Host::losePower);
+        cluster.run(180);
+        for (Host host : List.of(cube02, cube01, cube03)) {
+            host.boot();
+            cluster.run(10);
+        }
+        cluster.run(400);
+
+        assertThat(cluster.messages())
+                .extracting(AlertMessage::title)
+                .containsExactly("All hosts restarted after an unclean shutdown");
+    }
+
+    @Test
+    void doesNotMistakeSuccessivePowerFailuresForOne() {
+        for (Host host : cluster.hosts()) {
+            host.losePower();
+            cluster.run(30);
+            host.boot();
+            cluster.run(90);
+        }
+
+        assertThat(history()).noneMatch(line -> line.contains("restarted after an unclean shutdown"));
+    }
+
+    @Test
+    void statesNoDurationForTwoOutagesInARow() {
+        for (int secondsUp : List.of(20, 400)) {
+            cube03.losePower();
+            cluster.run(45);
+            cube03.boot();
+            cluster.run(secondsUp);
+        }
+
+        assertThat(cube01.events())
+                .filteredOn(event -> event.kind() == Event.Kind.HOST_BACK)
+                .extracting(Event::text)
+                .containsExactly("cube03 is reachable again.");
+    }
+
+    @Test
+    void statesNoDurationForAnOutageWhoseEndNoAgentWatched() {
+        cube03.losePower();
+        cluster.run(45);
+        cube03.boot();
+        cluster.run(10);
+        cluster.hosts().forEach(Host::losePower);
+        cluster.run(60);
+        List.of(cube01, cube02).forEach(Host::boot);
+        cluster.run(20);
+        cube03.boot();
+        cluster.run(120);
+
+        assertThat(cube01.events())
+                .filteredOn(event -> event.kind() == Event.Kind.HOST_BACK)
+                .extracting(Event::text)
+                .containsExactly("cube03 is reachable again.");
+    }
+
+    private void loseQuorum() {
+        List.of(cube01, cube02).forEach(Host::losePower);
+    }
+
+    private void runUntil(BooleanSupplier condition) {
+        for (int poll = 0; poll < 60 && !condition.getAsBoolean(); poll++) {
+            cluster.run(5);
+        }
+        assertThat(condition.getAsBoolean()).isTrue();
+    }
+
+    private boolean hasEvent(Event.Kind kind) {
+        return cube03.events().stream().anyMatch(event -> event.kind() == kind);
+    }
+
+    private List<String> history() {
+        return cube03.events().stream().map(Event::text).toList();
+    }
+
+    private AlertMessage lastMessage() {
+        return cluster.messages().getLast();
+    }
+}
