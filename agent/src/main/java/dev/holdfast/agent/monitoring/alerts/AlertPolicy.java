@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.DeliveryReceipt;
+import dev.holdfast.agent.monitoring.history.DeliveryReceipt.Alert;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.problems.Problems;
@@ -13,37 +14,47 @@ import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides when this host sends a message to one alert receiver. As in Prometheus Alertmanager, a message
- * describes the current state, so nothing is queued: a retry sends the state at the time of the retry.
+ * Decides when this host sends a notification to one receiver. As in Prometheus Alertmanager, each alert fires and
+ * resolves on its own, and related alerts are grouped so that one outage does not become a flood. Nothing is queued: a
+ * retry sends the state at the time of the retry.
  *
- * <p>Every host runs this policy so that any host can take over. The hosts learn what was last sent from a
- * replicated {@link DeliveryReceipt}. {@link #evaluate} compares the tracker's {@link Problems} with it:
+ * <p>Every host runs this policy so that any host can take over. The hosts learn which alerts are open from the
+ * replicated {@link DeliveryReceipt}s, and {@link #evaluate} compares those with the tracker's {@link Problems}:
  * <ul>
  *   <li>An error with a new cause, and a notice (a one-off announcement), are sent at once.
- *   <li>New effects, warnings and a repair wait until the problems have settled, so that they share a message.
- *   <li>The all-clear waits until nothing is pending, and everything has been measured.
- *   <li>If only some errors are over, a receipt without a message records that, so that a relapse is news again.
+ *   <li>A warning, a new effect of a known cause, and a completed recovery wait for the pending problems of their group.
+ *   <li>An alert is resolved once its problem has been measured to be gone for a minute. It only waits for the alerts
+ *       of its group that are about to be resolved too.
  * </ul>
+ *
+ * <p>Alerts are grouped by the code of their root cause. Lost hosts, a lost quorum and its recovery form one group.
  *
  * <p>{@link Notifier} delivers the draft, and then calls {@link #onDelivered} or {@link #onFailure}. This class
  * does no I/O and is not thread-safe. Polls are five seconds apart, so the short delays end one second before a
  * poll.
  */
 final class AlertPolicy {
-    /** Problems that fire within this time share a message. */
+    private static final String HOST_GROUP = FindingCode.HOST_UNREACHABLE.label();
+
+    /** Problems that fire within this time share a notification. */
     private static final Duration GROUP_WAIT = Duration.ofSeconds(4);
 
-    /** The least time between a message and a later one that is not urgent. */
+    /** The least time between a notification and a later one about a warning or an effect. */
     private static final Duration GROUP_INTERVAL = Duration.ofSeconds(89);
 
-    /** How long the loss of a majority may wait for the healer's decision, so that one message tells both. */
+    /** How long a problem must be gone before its alert is resolved. The tracker waits longer after a relapse. */
+    private static final Duration RESOLVE_WAIT = Duration.ofSeconds(59);
+
+    /** How long the loss of a majority may wait for the healer's decision, so that one notification covers both. */
     private static final Duration DECISION_WAIT = Duration.ofSeconds(64);
 
     /** How long Docker may need to reconnect once the network is back. */
@@ -52,19 +63,15 @@ final class AlertPolicy {
     /** How long hosts need to reconnect and exchange their receipts once the network is back. */
     private static final Duration RECONNECT_TIME = Duration.ofSeconds(14);
 
-    /** Grace period after a start, in which open problems are detected again. */
-    private static final Duration START_GRACE = Duration.ofSeconds(59);
-
     private static final Duration RETRY_DELAY = Duration.ofSeconds(29);
 
     /** While delivery fails on all hosts, they take turns of this length. */
     private static final Duration TURN_LENGTH = Duration.ofMinutes(1);
 
-    /** The longest time for which unsettled problems can delay a message about other ones. */
+    /** The longest time for which pending problems can delay a notification about their group. */
     private static final Duration MAX_SETTLE_TIME = Duration.ofMinutes(3);
 
     private final String receiver;
-    private final Timestamp started;
 
     /** The hosts that did not respond in the latest poll. */
     private List<String> lostHosts = List.of();
@@ -72,7 +79,7 @@ final class AlertPolicy {
     /** Whether at least half of the hosts were lost in the latest poll, so that this host may be the isolated one. */
     private boolean inMinority;
 
-    /** No message is sent before this time, which follows a start, a reconnect or a failed delivery. */
+    /** No notification is sent before this time, which follows a start, a reconnect or a failed delivery. */
     private Timestamp quietUntil;
 
     /** When this host, having been in the minority, last heard a lost host again. */
@@ -81,96 +88,208 @@ final class AlertPolicy {
     /** Since when a new cause or a notice has been waiting to be sent. */
     private Optional<Timestamp> urgentSince = Optional.empty();
 
-    /** Since when anything new has been waiting to be sent. */
-    private Optional<Timestamp> newsSince = Optional.empty();
+    /** By group, since when something that is not urgent has been waiting to be sent. */
+    private final Map<String, Timestamp> waitingSince = new HashMap<>();
 
-    /**
-     * This host's last receipt, while its problems are unchanged. If two hosts see different problems and each compared
-     * its view with the other's receipt, they would send corrections in turn forever. Therefore this receipt takes
-     * precedence over the latest one.
-     */
-    private Optional<DeliveryReceipt> ownReceipt = Optional.empty();
-
-    /** The ids of the problems that fired in the latest poll. */
-    private Set<Integer> firingIds = Set.of();
+    /** By the id of an open alert, since when this host has measured its problem to be gone. */
+    private final Map<String, Timestamp> goneSince = new HashMap<>();
 
     private boolean idle;
 
-    /** A message, and the receipt to record once it is delivered. */
+    /** A notification, and the receipt to record once it is delivered. A receipt that is only renewed has none. */
     record Draft(Optional<AlertMessage> message, DeliveryReceipt receipt) {}
 
     AlertPolicy(String receiver, Timestamp now) {
         this.receiver = receiver;
-        this.started = now;
         this.quietUntil = now.plus(RECONNECT_TIME);
     }
 
     /** Updates the policy with the latest state, and returns what this host should send and record now, if anything. */
     Optional<Draft> evaluate(Problems state, AlertHistory history, Timestamp now) {
-        // A message that gets delivered need not report that deliveries fail.
+        // A notification that gets delivered need not report that deliveries fail.
         Problems problems = state.without(FindingCode.ALERTS_FAILING);
         Presence presence = problems.report().presence();
         trackHosts(presence, now);
-        List<Problem> firing =
-                problems.firing().stream().limit(DeliveryReceipt.MAX_IDS).toList();
-        ownReceipt = ownReceipt.filter(_ -> firingIds.equals(ids(firing)) && !wasReportedDown(presence, history));
-        firingIds = ids(firing);
-        DeliveryReceipt last = ownReceipt.orElse(history.lastReceipt());
-        Set<Integer> told = last.problems();
-        List<Problem> fresh = firing.stream()
-                .filter(problem ->
-                        problem.present() && !told.contains(id(problem)) && !mayStemFromIsolation(problem, now))
-                .toList();
-        boolean hasUrgentNotice = history.notices().stream().anyMatch(notice -> notice.kind() != Event.Kind.FORCED);
-        boolean urgent = hasUrgentNotice
-                || fresh.stream().anyMatch(problem -> problem.finding().isError() && !problem.isEffect());
-        boolean hasNews = !fresh.isEmpty() || !history.notices().isEmpty();
+        List<Problem> unsent = findUnsent(problems, history, now);
+        List<Alert> gone = trackGone(problems, history, now);
+        boolean urgent = unsent.stream().anyMatch(AlertPolicy::isUrgent)
+                || history.notices().stream().anyMatch(notice -> !isRecovery(notice));
         urgentSince = urgent ? Optional.of(urgentSince.orElse(now)) : Optional.empty();
-        newsSince = hasNews ? Optional.of(newsSince.orElse(now)) : Optional.empty();
-        Set<Integer> stillOpen =
-                told.stream().filter(ids(problems.all())::contains).collect(Collectors.toSet());
-        boolean hasErrors = problems.hasErrors();
-        boolean hasEnded = !stillOpen.equals(told) || (last.hasErrors() && !hasErrors) || history.hasUntoldOutage();
-        idle = !hasNews && !hasEnded && problems.isStable();
+        List<String> waitingGroups = Stream.concat(
+                        history.notices().stream().filter(AlertPolicy::isRecovery).map(_ -> HOST_GROUP),
+                        unsent.stream().map(AlertPolicy::groupOf))
+                .distinct()
+                .toList();
+        track(waitingSince, waitingGroups, now);
+        idle = !urgent
+                && waitingGroups.isEmpty()
+                && gone.isEmpty()
+                && history.failovers().isEmpty()
+                && problems.isStable();
         if (now.isBefore(quietUntil) || !isSender(presence, history)) {
             return Optional.empty();
         }
 
-        // A problem message only mentions a running repair, whose end deserves a message of its own.
-        AlertHistory due = !fresh.isEmpty() && problems.report().has(FindingCode.RECOVERY_IN_PROGRESS)
-                ? history.withoutForces()
-                : history;
-        MessageComposer composer = new MessageComposer(problems.report(), due, firing, now.wall());
+        MessageComposer composer = new MessageComposer(problems, history, now.wall());
+        boolean recoveryStopped =
+                unsent.stream().anyMatch(problem -> isStoppedRecovery(problem.finding().code()));
+        Duration wait = awaitsHealer(presence) && !recoveryStopped ? DECISION_WAIT : GROUP_WAIT;
+        if (urgentSince.filter(since -> since.hasReachedAge(wait, now)).isPresent()) {
+            // A warning that has nothing to do with the errors gets a notification of its own.
+            List<Problem> errors = unsent.stream()
+                    .filter(problem -> problem.cause().isError())
+                    .toList();
+            return Optional.of(errors.isEmpty() ? composer.notice() : composer.problem(errors));
+        }
+        List<Alert> over = gone.stream()
+                .filter(alert -> problems.find(alert.id()).isEmpty() && hasBeenGoneLongEnough(alert, now))
+                .toList();
         boolean mayFollowUp = history.clockMillis() - history.lastSentMillis() >= GROUP_INTERVAL.toMillis();
-        boolean mayEnd = hasEnded && started.hasReachedAge(START_GRACE, now);
-        // A new warning or a repair waits for an all-clear that is near, which tells it.
-        boolean allClearIsNext = hasEnded && !hasErrors && !hasUrgentNotice;
-        if (mayEnd && mayFollowUp && allClearIsNext && problems.isAllClear()) {
-            return draft(Optional.of(composer.allClear()), firingIds.stream(), due, /* hasErrors= */ false);
+        boolean hasRecovered = history.notices().stream().anyMatch(AlertPolicy::isRecovery);
+        List<String> dueGroups = waitingGroups.stream()
+                .filter(group -> hasLasted(waitingSince, group, MAX_SETTLE_TIME, now)
+                        || (mayFollowUp && hasLasted(waitingSince, group, wait, now) && isSettled(group, problems)))
+                .toList();
+        if (hasRecovered && dueGroups.contains(HOST_GROUP) && !isEnding(HOST_GROUP, gone, now)) {
+            return Optional.of(composer.recovery(
+                    unsent.stream()
+                            .filter(problem -> groupOf(problem).equals(HOST_GROUP))
+                            .toList(),
+                    over.stream()
+                            .filter(alert -> alert.group().equals(HOST_GROUP))
+                            .toList()));
         }
-        Duration wait = awaitsHealer(presence) ? DECISION_WAIT : GROUP_WAIT;
-        boolean settled = problems.isSettled() && mayFollowUp && !allClearIsNext;
-        if (hasLasted(urgentSince, wait, now) || hasLasted(newsSince, settled ? wait : MAX_SETTLE_TIME, now)) {
-            // What was told stays in the receipt, so that its end is told too.
-            Stream<Integer> listed = Stream.concat(firingIds.stream(), told.stream());
-            return draft(
-                    Optional.of(fresh.isEmpty() ? composer.notice() : composer.problem(fresh)),
-                    listed,
-                    due,
-                    hasErrors || last.hasErrors());
+        List<Problem> due = unsent.stream()
+                .filter(problem -> dueGroups.contains(groupOf(problem)))
+                .filter(problem -> !(hasRecovered && groupOf(problem).equals(HOST_GROUP)))
+                .toList();
+        if (!due.isEmpty()) {
+            return Optional.of(composer.problem(due));
         }
-        boolean partlyOver = mayEnd && hasErrors && !hasNews && !stillOpen.equals(told);
-        return partlyOver ? draft(Optional.empty(), stillOpen.stream(), history, hasErrors) : Optional.empty();
+        // The notification about a recovery also says what it has resolved.
+        boolean awaitsRecovery = hasRecovered || problems.report().has(FindingCode.RECOVERY_IN_PROGRESS);
+        List<Alert> resolved = over.stream()
+                .filter(alert ->
+                        !isEnding(alert.group(), gone, now) && !(awaitsRecovery && alert.group().equals(HOST_GROUP)))
+                .toList();
+        if (!resolved.isEmpty()) {
+            return Optional.of(composer.resolved(resolved));
+        }
+        if (mayFollowUp && hasUnexplainedFailover(problems, history, gone)) {
+            return Optional.of(composer.briefFailover());
+        }
+        return history.expiring().isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        new Draft(Optional.empty(), new DeliveryReceipt(history.expiring(), List.of(), List.of())));
     }
 
-    private static Optional<Draft> draft(
-            Optional<AlertMessage> message, Stream<Integer> ids, AlertHistory history, boolean hasErrors) {
-        Set<Integer> problems = ids.distinct().limit(DeliveryReceipt.MAX_IDS).collect(Collectors.toSet());
-        Set<Integer> notices = history.notices().stream()
-                .map(Event::key)
-                .map(DeliveryReceipt::id)
-                .collect(Collectors.toSet());
-        return Optional.of(new Draft(message, new DeliveryReceipt(problems, notices, hasErrors)));
+    /** Returns the problems that fire, but have no open alert yet. */
+    private List<Problem> findUnsent(Problems problems, AlertHistory history, Timestamp now) {
+        Set<String> openIds = history.open().stream().map(Alert::id).collect(Collectors.toSet());
+        return problems.firing().stream()
+                .filter(problem ->
+                        problem.present() && !openIds.contains(problem.id()) && !mayStemFromIsolation(problem, now))
+                .toList();
+    }
+
+    /**
+     * Returns the open alerts whose problem is gone at the moment. This host may never have seen that problem, because
+     * another host sent the alert. A host that returned before its alert could be sent is included.
+     */
+    private List<Alert> trackGone(Problems problems, AlertHistory history, Timestamp now) {
+        Presence presence = problems.report().presence();
+        Stream<Alert> missed = history.missedReturns().stream()
+                .map(event -> new Alert(
+                        event.key(),
+                        event.description().title(),
+                        HOST_GROUP,
+                        Optional.empty(),
+                        presence.self().name()));
+        List<Alert> gone = Stream.concat(history.open().stream(), missed)
+                .filter(alert -> problems.find(alert.id())
+                        .map(problem -> problem.goneSince().isPresent())
+                        .orElseGet(() -> problems.canMeasure(alert.toFinding())))
+                .filter(alert -> !hasOwnView(alert.sender(), presence))
+                .toList();
+        track(goneSince, gone.stream().map(Alert::id).toList(), now);
+        // The tracker may know of an earlier time, for example if the alert is that of a missed return.
+        gone.forEach(alert -> problems.find(alert.id())
+                .flatMap(Problem::goneSince)
+                .ifPresent(time -> goneSince.put(alert.id(), time)));
+        return gone;
+    }
+
+    private static void track(Map<String, Timestamp> since, List<String> current, Timestamp now) {
+        since.keySet().retainAll(Set.copyOf(current));
+        current.forEach(key -> since.putIfAbsent(key, now));
+    }
+
+    /**
+     * Returns whether another host runs, but the connection between it and this host is broken. Both then act as the
+     * sender. If each resolved the alerts that only the other can see, they would correct each other forever.
+     */
+    private static boolean hasOwnView(String host, Presence presence) {
+        Optional<String> self = Optional.of(presence.self().name());
+        return presence.reports()
+                .filter(report -> report.node().equals(host))
+                .findFirst()
+                .map(report -> report.peers().agents().stream()
+                        .anyMatch(peer -> peer.name().equals(self) && peer.member() && !peer.connected()))
+                .orElseGet(() -> presence.reports()
+                        .flatMap(report -> report.peers().agents().stream())
+                        .anyMatch(peer -> peer.name().equals(Optional.of(host)) && peer.isReporting()));
+    }
+
+    private boolean hasBeenGoneLongEnough(Alert alert, Timestamp now) {
+        return hasLasted(goneSince, alert.id(), RESOLVE_WAIT, now);
+    }
+
+    /** Returns whether another alert of the group will be resolved within {@link #RESOLVE_WAIT}. */
+    private boolean isEnding(String group, List<Alert> gone, Timestamp now) {
+        boolean hasWaitedEnough = gone.stream()
+                .filter(alert -> alert.group().equals(group))
+                .anyMatch(alert -> hasLasted(goneSince, alert.id(), MAX_SETTLE_TIME, now));
+        return !hasWaitedEnough
+                && gone.stream().anyMatch(alert -> alert.group().equals(group) && !hasBeenGoneLongEnough(alert, now));
+    }
+
+    /** Returns whether no problem of the group is about to fire. */
+    private static boolean isSettled(String group, Problems problems) {
+        return !(group.equals(HOST_GROUP) && problems.report().has(FindingCode.RECOVERY_IN_PROGRESS))
+                && problems.all().stream()
+                        .noneMatch(problem -> problem.stage() == Problem.Stage.PENDING
+                                && groupOf(problem).equals(group));
+    }
+
+    /** Returns whether clients may have noticed a failover that no notification about a host is going to mention. */
+    private static boolean hasUnexplainedFailover(Problems problems, AlertHistory history, List<Alert> gone) {
+        boolean hostComesOrGoes = gone.stream().anyMatch(alert -> alert.group().equals(HOST_GROUP))
+                || problems.all().stream()
+                        .filter(problem -> problem.finding().code() == FindingCode.HOST_UNREACHABLE)
+                        .anyMatch(problem -> problem.stage() == Problem.Stage.PENDING
+                                || problem.goneSince().isPresent()
+                                || (problem.isFiring() && history.failovers().stream()
+                                        .anyMatch(failover -> MessageComposer.follows(failover, problem, problems))));
+        return !hostComesOrGoes
+                && history.failovers().stream().anyMatch(failover -> failover.age().compareTo(RESOLVE_WAIT) >= 0);
+    }
+
+    static String groupOf(Problem problem) {
+        FindingCode cause = problem.cause().code();
+        return cause == FindingCode.SWARM_NO_LEADER || isStoppedRecovery(cause) ? HOST_GROUP : cause.label();
+    }
+
+    private static boolean isUrgent(Problem problem) {
+        return problem.finding().isError() && !problem.isEffect();
+    }
+
+    private static boolean isStoppedRecovery(FindingCode code) {
+        return code == FindingCode.RECOVERY_FAILED || code == FindingCode.RECOVERY_INCOMPLETE;
+    }
+
+    static boolean isRecovery(Event notice) {
+        return notice.kind() == Event.Kind.RECOVERED;
     }
 
     /** Returns whether the quorum may be lost, and Docker or the healer has yet to say what follows. */
@@ -191,20 +310,6 @@ final class AlertPolicy {
                 && reconnectedAt
                         .filter(time -> problem.since().isBefore(time) && time.isYoungerThan(REJOIN_TIME, now))
                         .isPresent();
-    }
-
-    /**
-     * Returns whether this host must correct the latest message, which reported it as down. That happens when this
-     * host returns from a suspend, with its own problems unchanged.
-     *
-     * <p>The message must also list every host that this host cannot reach. Otherwise two hosts that cannot reach
-     * each other would correct each other forever.
-     */
-    private boolean wasReportedDown(Presence presence, AlertHistory history) {
-        return Stream.concat(Stream.of(presence.self().name()), lostHosts.stream())
-                .allMatch(host -> history.lastReceipt()
-                        .problems()
-                        .contains(DeliveryReceipt.id(Problem.key(FindingCode.HOST_UNREACHABLE, host))));
     }
 
     private void trackHosts(Presence presence, Timestamp now) {
@@ -240,16 +345,8 @@ final class AlertPolicy {
         return host.alerts().orElse(AlertStatus.OFF);
     }
 
-    private static Set<Integer> ids(List<Problem> problems) {
-        return problems.stream().map(AlertPolicy::id).collect(Collectors.toSet());
-    }
-
-    private static int id(Problem problem) {
-        return DeliveryReceipt.id(problem.id());
-    }
-
-    private static boolean hasLasted(Optional<Timestamp> since, Duration time, Timestamp now) {
-        return since.isPresent() && since.get().hasReachedAge(time, now);
+    private static boolean hasLasted(Map<String, Timestamp> since, String key, Duration time, Timestamp now) {
+        return since.containsKey(key) && since.get(key).hasReachedAge(time, now);
     }
 
     /** Returns whether the current state has been sent and is not about to change. */
@@ -269,9 +366,10 @@ final class AlertPolicy {
     }
 
     void onDelivered(Draft draft) {
-        ownReceipt = Optional.of(draft.receipt());
-        urgentSince = Optional.empty();
-        newsSince = Optional.empty();
+        if (draft.message().isPresent()) {
+            urgentSince = Optional.empty();
+        }
+        draft.receipt().firing().forEach(alert -> waitingSince.remove(alert.group()));
     }
 
     void onFailure(Timestamp now) {

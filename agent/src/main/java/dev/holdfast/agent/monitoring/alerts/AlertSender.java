@@ -86,7 +86,7 @@ final class AlertSender {
         try {
             return task.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            return Optional.of(new DeliveryFailure(Reason.TIMEOUT, "no answer within " + Durations.format(timeout)));
+            return Optional.of(new DeliveryFailure(Reason.TIMEOUT, "no response within " + Durations.format(timeout)));
         } catch (ExecutionException e) {
             return Optional.of(toFailure(Objects.requireNonNullElse(e.getCause(), e)));
         } finally {
@@ -98,11 +98,11 @@ final class AlertSender {
     /** Classifies an exception. Its message is never used, because that may quote the secret URL. */
     private static DeliveryFailure toFailure(Throwable cause) {
         return switch (cause) {
-            case UnknownHostException _ -> new DeliveryFailure(Reason.UNKNOWN_HOST, "DNS does not find the receiver");
+            case UnknownHostException _ -> new DeliveryFailure(Reason.UNKNOWN_HOST, "the receiver's host name cannot be resolved");
             case SSLException _, GeneralSecurityException _ ->
                 DeliveryFailure.ofTls(HostCertificates.isMissingFromContainer());
             default ->
-                new DeliveryFailure(Reason.UNREACHABLE, "the receiver can't be reached, or closes the connection");
+                new DeliveryFailure(Reason.UNREACHABLE, "the receiver is unreachable or closed the connection");
         };
     }
 

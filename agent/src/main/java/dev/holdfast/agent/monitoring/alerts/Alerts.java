@@ -69,7 +69,7 @@ public final class Alerts {
         AlertMessage message = new AlertMessage(
                 AlertMessage.Kind.NOTICE,
                 Event.Level.WARNING,
-                "Messages no longer come here",
+                "Holdfast no longer sends notifications to this URL",
                 text,
                 List.of(),
                 Instant.now(),
@@ -77,7 +77,7 @@ public final class Alerts {
         Thread.ofVirtual().name("alerts-former").start(() -> {
             try {
                 webhook.deliver(former, message)
-                        .ifPresent(failure -> LOG.warn("The former alert URL was not told of the change: {}", failure));
+                        .ifPresent(failure -> LOG.warn("Could not notify the previous alert URL that it has been replaced: {}", failure));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
@@ -89,8 +89,8 @@ public final class Alerts {
         AlertMessage message = new AlertMessage(
                 AlertMessage.Kind.TEST,
                 Event.Level.INFO,
-                "Test from Holdfast",
-                "This is a test. Messages from " + host + " reach you.",
+                "Test notification from Holdfast",
+                "Notifications from " + host + " reach this receiver. No action is needed.",
                 List.of(),
                 Instant.now(),
                 host);

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * key.
  */
 public final class ChangeNotices {
-    private static final String SECURITY_ADVICE = "If that was not you, change the token.";
+    private static final String SECURITY_ADVICE = "If you did not expect this, rotate the cluster token.";
     private static final int MAX_JOIN_NOTICES = 10;
 
     private ChangeNotices() {}
@@ -52,11 +52,11 @@ public final class ChangeNotices {
                 .limit(MAX_JOIN_NOTICES)
                 .toList();
         for (Member member : joined) {
-            String address = member.details().addresses().stream().findFirst().orElse("an unknown address");
+            String address = member.details().addresses().stream().findFirst().orElse("unknown");
             notices.put(
                     "joined/" + member.name() + "/" + member.generation(),
                     Description.of(member.name(), member.name() + " has joined the cluster")
-                            .and("It is at " + address + ".")
+                            .and("Its IP address is " + address + ".")
                             .and(SECURITY_ADVICE));
         }
         changedSettings(change)
@@ -113,8 +113,8 @@ public final class ChangeNotices {
 
     private static Description describe(ClusterSetting setting) {
         String summary = switch (setting.key()) {
-            case UNKNOWN -> "A setting has changed";
-            case POLICY -> "The healing policy is now " + setting.value();
+            case UNKNOWN -> "A cluster-wide setting has changed";
+            case POLICY -> "The self-healing policy is now " + setting.value();
             case WITNESSES -> "The witnesses have changed: " + setting.value();
             case ALERTS ->
                 setting.value().equals(EffectiveSettings.OFF)
@@ -122,7 +122,7 @@ public final class ChangeNotices {
                         : "The alert URL has changed";
         };
         return Description.of(setting.key().label(), summary)
-                .and("That was set on " + setting.setBy() + ".")
+                .and("The change was made on " + setting.setBy() + ".")
                 .and(SECURITY_ADVICE);
     }
 }

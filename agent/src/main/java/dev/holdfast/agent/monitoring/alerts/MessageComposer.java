@@ -1,170 +1,304 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import dev.holdfast.agent.monitoring.alerts.AlertPolicy.Draft;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
+import dev.holdfast.agent.monitoring.history.AlertHistory.Failover;
+import dev.holdfast.agent.monitoring.history.DeliveryReceipt;
+import dev.holdfast.agent.monitoring.history.DeliveryReceipt.Alert;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.problems.Problem;
+import dev.holdfast.agent.monitoring.problems.Problems;
+import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
-import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Words the three forms of a message: a {@link #problem}, a {@link #notice} and the {@link #allClear}. Their sentences
- * are those of the findings and the events. {@link AlertPolicy} decides when one is due.
- *
- * @param firing the open problems, errors and causes first
+ * Writes one notification, together with the receipt for what it covers. Most sentences come from the findings and the
+ * events. {@link AlertPolicy} decides which notification is due, and calls exactly one method of each instance.
  */
-record MessageComposer(ClusterReport report, AlertHistory history, List<Problem> firing, Instant now) {
+final class MessageComposer {
     private static final int MAX_LINE_LENGTH = 450;
     private static final int MAX_ITEMS = 3;
 
     /** A failover belongs to the loss of a host unless it came this much earlier. */
     private static final Duration FAILOVER_SLACK = Duration.ofSeconds(10);
 
-    /** Says what is wrong, and what to do. The argument has the problems that have not been told yet. */
-    AlertMessage problem(List<Problem> fresh) {
-        Problem main = fresh.getFirst();
-        List<Finding> findings = fresh.stream().map(Problem::finding).distinct().toList();
-        boolean leftByRepair = findForce().isPresent()
-                && report.isRepaired()
-                && main.finding().code().isServiceFault();
-        String title = leftByRepair ? describeMissing(findings) : report.headline(main.finding());
+    private final Problems problems;
+    private final ClusterReport report;
+    private final AlertHistory history;
+    private final Instant now;
 
-        List<String> lines = new ArrayList<>(notices());
-        if (report.isAboutDownHost(main.finding())) {
-            lines.add(self() + " gets no answer from "
-                    + Presence.names(report.presence().down()) + ". "
-                    + addresses(main.since().wall().minus(FAILOVER_SLACK)));
-            lines.addAll(describe(findings.stream()
-                    .filter(finding -> !report.isAboutDownHost(finding))
-                    .toList()));
-            report.describeStoppedServices().ifPresent(lines::add);
+    private final List<String> lines = new ArrayList<>();
+    private final List<Problem> announced = new ArrayList<>();
+    private final List<Alert> resolved = new ArrayList<>();
+    private final List<Integer> noticeIds = new ArrayList<>();
+
+    MessageComposer(Problems problems, AlertHistory history, Instant now) {
+        this.problems = problems;
+        this.report = problems.report();
+        this.history = history;
+        this.now = now;
+    }
+
+    /** Announces new problems: what has happened, what the impact is, and what to do. */
+    Draft problem(List<Problem> unsent) {
+        Finding main = unsent.getFirst().finding();
+        addProblems(unsent, /* hasOwnTitle= */ true);
+        return finish(AlertMessage.Kind.PROBLEM, levelOf(main), report.headline(main));
+    }
+
+    /** Announces one-off events other than a recovery, such as a changed setting. */
+    Draft notice() {
+        List<Event> notices = history.notices().stream()
+                .filter(notice -> !AlertPolicy.isRecovery(notice))
+                .toList();
+        Event latest = notices.getLast();
+        addNotices(notices);
+        if (notices.size() == 1) {
+            latest.description().detail().ifPresent(detail -> lines.set(0, detail));
+        }
+        return finish(
+                AlertMessage.Kind.NOTICE,
+                latest.kind().level(),
+                latest.description().title());
+    }
+
+    /** Announces a completed recovery, along with the alerts that it has resolved and the problems that it has left. */
+    Draft recovery(List<Problem> unsent, List<Alert> over) {
+        List<Event> recoveries =
+                history.notices().stream().filter(AlertPolicy::isRecovery).toList();
+        addNotices(recoveries);
+        addResolved(over);
+        String title = recoveries.getLast().host() + " has recovered the Swarm";
+        if (!unsent.isEmpty()) {
+            addProblems(unsent, /* hasOwnTitle= */ false);
+            return finish(
+                    AlertMessage.Kind.PROBLEM, levelOf(unsent.getFirst().finding()), title + describeLeftovers(unsent));
+        }
+        addStillOpen();
+        if (over.stream().anyMatch(MessageComposer::isAboutHost)) {
+            return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, resolvedTitle(over));
+        }
+        problems.firing().stream()
+                .filter(problem -> problem.present() && problem.finding().code() == FindingCode.HOST_UNREACHABLE)
+                .findFirst()
+                .ifPresent(lostHost -> lines.addAll(actions(lostHost.cause())));
+        return finish(AlertMessage.Kind.NOTICE, Event.Level.WARNING, title);
+    }
+
+    /** Resolves alerts, and lists what is still open. It makes no claim about the rest of the cluster. */
+    Draft resolved(List<Alert> over) {
+        addResolved(over);
+        addStillOpen();
+        return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, resolvedTitle(over));
+    }
+
+    /** Announces failovers whose cause was over too soon to become an alert. */
+    Draft briefFailover() {
+        lines.add(describeVips(history.failovers()));
+        addStillOpen();
+        return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, "Resolved: a VIP was briefly unavailable");
+    }
+
+    /** Returns whether the failover happened after the problem began. */
+    static boolean follows(Failover failover, Problem problem, Problems problems) {
+        return problems.report()
+                .at()
+                .minus(failover.age())
+                .isAfter(problem.since().wall().minus(FAILOVER_SLACK));
+    }
+
+    private void addProblems(List<Problem> unsent, boolean hasOwnTitle) {
+        announced.addAll(unsent);
+        Problem main = unsent.getFirst();
+        List<Finding> findings =
+                unsent.stream().map(Problem::finding).distinct().toList();
+        boolean hostIsDown = report.isAboutDownHost(main.finding());
+        if (hostIsDown) {
+            lines.add(self() + " cannot reach "
+                    + Presence.names(report.presence().down()) + ".");
         } else {
             lines.add(
-                    lines.isEmpty()
+                    hasOwnTitle
                             ? main.finding().detail().orElse("")
                             : main.finding().text());
-            lines.addAll(describe(findings.subList(1, findings.size())));
+        }
+        if (main.finding().code() == FindingCode.HOST_UNREACHABLE) {
+            List<Failover> failovers = history.failovers().stream()
+                    .filter(failover -> follows(failover, main, problems))
+                    .toList();
+            lines.add(lines.removeLast() + " " + describeVips(failovers));
+        }
+        lines.addAll(describe(findings.stream()
+                .skip(1)
+                .filter(finding -> !(hostIsDown && report.isAboutDownHost(finding)))
+                .toList()));
+        if (hostIsDown) {
+            report.describeStoppedServices().ifPresent(lines::add);
         }
         lines.addAll(describe(report.findings()
                 .filter(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS)
                 .toList()));
-        fresh.stream()
+        unsent.stream()
                 .map(Problem::cause)
-                .filter(cause -> cause.isError() || cause.equals(main.cause()))
                 .distinct()
                 .limit(MAX_ITEMS)
-                .forEach(cause -> lines.addAll(toDo(cause)));
-        return message(
-                AlertMessage.Kind.PROBLEM,
-                main.finding().isError() ? Event.Level.ERROR : Event.Level.WARNING,
-                title,
-                lines);
+                .forEach(cause -> lines.addAll(actions(cause)));
     }
 
-    /** Says what Holdfast or an operator has done, and which error is still open. */
-    AlertMessage notice() {
-        Event notice = findForce().orElse(history.notices().getLast());
-        String title = notice.description().title();
-        List<String> lines = new ArrayList<>(notices());
-        if (notice.kind() == Event.Kind.FORCED) {
-            title = notice.host()
-                    + (report.isRepaired() ? " has repaired the Swarm" : " has begun to repair the Swarm");
-        } else if (lines.size() == 1) {
-            notice.description().detail().ifPresent(body -> lines.set(0, body));
+    private void addNotices(List<Event> notices) {
+        for (Event notice : notices) {
+            lines.add(notice.text());
+            noticeIds.add(DeliveryReceipt.id(notice.key()));
         }
-        firing.stream()
-                .filter(problem -> problem.present() && problem.finding().isError())
-                .findFirst()
-                .ifPresent(error -> {
-                    lines.add("Still open: " + report.headline(error.finding()) + ".");
-                    lines.addAll(toDo(error.cause()));
-                });
-        return message(AlertMessage.Kind.NOTICE, notice.kind().level(), title, lines);
     }
 
-    /** Says who is back, where the addresses are, and what is left to do. */
-    AlertMessage allClear() {
-        // Docker notices a lost quorum late, so the hosts tell better how long that lasted.
-        List<Event> hosts = history.returns().stream()
-                .filter(event -> event.kind() == Event.Kind.HOST_BACK)
+    private void addResolved(List<Alert> over) {
+        resolved.addAll(over);
+        Map<Boolean, List<Alert>> byKind = distinct(over).stream()
+                .collect(Collectors.partitioningBy(
+                        alert -> describeReturn(alert).isPresent()));
+        boolean hasHost = over.stream().anyMatch(MessageComposer::isAboutHost);
+        lines.add(oneLine(byKind.getOrDefault(true, List.of()).stream().map(this::describeEnd)));
+        List<Alert> others = byKind.getOrDefault(false, List.of());
+        others.stream().limit(MAX_ITEMS).map(this::describeEnd).forEach(lines::add);
+        if (others.size() > MAX_ITEMS) {
+            lines.add("Also resolved: " + list(others.stream().skip(MAX_ITEMS).map(Alert::title)));
+        }
+        if (hasHost) {
+            lines.add(describeVips(history.failovers()));
+        }
+    }
+
+    /** Prefers the history's sentence, which states the duration if an agent has measured it. */
+    private String describeEnd(Alert alert) {
+        Optional<String> returned = describeReturn(alert);
+        if (isAboutHost(alert) && returned.isEmpty()) {
+            return describeAbsence(alert) + ".";
+        }
+        return Optional.ofNullable(history.ends().get(alert.id()))
+                .map(Event::text)
+                .orElse(returned.orElse("Resolved: " + alert.title()) + ".");
+    }
+
+    private Optional<String> describeReturn(Alert alert) {
+        return Transition.describeReturn(alert.toFinding(), report.presence());
+    }
+
+    /** The alert about a host also ends when the operator forgets the host, or puts it into maintenance mode. */
+    private static String describeAbsence(Alert alert) {
+        return alert.toFinding().subject() + " is no longer reported as unreachable";
+    }
+
+    private String resolvedTitle(List<Alert> over) {
+        List<String> hosts = over.stream()
+                .filter(alert -> isAboutHost(alert) && describeReturn(alert).isPresent())
+                .map(alert -> alert.toFinding().subject())
+                .sorted()
                 .toList();
-        Stream<String> returns =
-                (hosts.isEmpty() ? history.returns() : hosts).stream().map(Event::text);
-        String left = firing.isEmpty()
-                ? "There is nothing to do."
-                : "Still open: " + titles(firing.stream().map(Problem::finding)) + " See: holdfast status";
-        return message(
-                AlertMessage.Kind.RESOLVED,
-                Event.Level.OK,
-                firing.isEmpty() ? "All is well again" : "All is well again, apart from warnings",
-                List.of(
-                        oneLine(Stream.concat(notices().stream(), returns)),
-                        addresses(history.hasUntoldOutage() ? Instant.MIN : now),
-                        left));
+        if (hosts.size() > 1) {
+            return "Resolved: " + TextFormat.joinWithAnd(hosts) + " are reachable again";
+        }
+        List<Alert> alerts = distinct(over);
+        Optional<Alert> host = alerts.stream().filter(MessageComposer::isAboutHost).findFirst();
+        if (host.isPresent()) {
+            return "Resolved: " + describeReturn(host.get()).orElse(describeAbsence(host.get()));
+        }
+        Alert first = alerts.getFirst();
+        return "Resolved: " + describeReturn(first).orElse(first.title())
+                + (alerts.size() > 1 ? " (and " + (alerts.size() - 1) + " more)" : "");
     }
 
-    private Optional<Event> findForce() {
-        return history.notices().stream()
-                .filter(event -> event.kind() == Event.Kind.FORCED)
-                .findFirst();
+    private void addStillOpen() {
+        Map<String, String> open = findOpen();
+        if (!open.isEmpty()) {
+            lines.add("Still open: " + list(open.values().stream()) + " Run holdfast status for details.");
+        }
     }
 
-    /** The history tells a force as it happens, and with its reason. Afterwards, only what it cost is of interest. */
-    private List<String> notices() {
-        return history.notices().stream()
-                .map(notice -> notice.kind() == Event.Kind.FORCED && report.isRepaired()
-                        ? notice.host() + " had to force a new cluster, which restarted its tasks."
-                        : notice.text())
+    /** Returns the current title of each problem that is open after this notification, by key. */
+    private Map<String, String> findOpen() {
+        Map<String, String> titles = new LinkedHashMap<>();
+        problems.firing().stream()
+                .filter(Problem::present)
+                .forEach(problem -> titles.putIfAbsent(problem.key(), report.headline(problem.finding())));
+        history.open().stream()
+                .filter(alert -> !resolved.contains(alert))
+                .forEach(alert -> titles.putIfAbsent(alert.key(), alert.title() + " (not confirmed as resolved yet)"));
+        return titles;
+    }
+
+    /** A service's outage and its general problem are one item for the reader. */
+    private static List<Alert> distinct(List<Alert> alerts) {
+        return alerts.stream()
+                .filter(alert -> !Problem.isOutage(alert.id())
+                        || alerts.stream().noneMatch(other -> other.id().equals(alert.key())))
                 .toList();
+    }
+
+    private static boolean isAboutHost(Alert alert) {
+        return alert.toFinding().code() == FindingCode.HOST_UNREACHABLE;
     }
 
     /** A few findings get a line each. More share one, without their details. */
     private static List<String> describe(List<Finding> findings) {
         return findings.size() < MAX_ITEMS
                 ? findings.stream().map(Finding::text).toList()
-                : List.of(titles(findings.stream()));
+                : List.of(list(findings.stream().map(Finding::title)));
     }
 
-    private static String describeMissing(List<Finding> findings) {
-        List<String> names = findings.stream()
+    /** Returns the end of a recovery's title, such as ", but shop_db is still affected". */
+    private static String describeLeftovers(List<Problem> unsent) {
+        List<String> names = unsent.stream()
+                .map(Problem::finding)
                 .filter(finding -> finding.code().isServiceFault())
                 .map(Finding::subject)
                 .distinct()
                 .sorted()
                 .toList();
-        return "The Swarm is repaired, but " + Excerpt.join(", ", names) + (names.size() == 1 ? " is" : " are")
-                + " not back";
+        if (names.isEmpty()) {
+            return ", but problems remain";
+        }
+        String subject = names.size() > MAX_ITEMS ? names.size() + " services" : TextFormat.joinWithAnd(names);
+        return ", but " + subject + (names.size() == 1 ? " is" : " are") + " still affected";
     }
 
-    /** Says where the addresses are, and how long the failovers since the given time took. */
-    private String addresses(Instant since) {
-        boolean onlyOne = history.failovers().size() == 1 && report.addresses().size() == 1;
-        Stream<String> moves = history.failovers().stream()
-                .filter(move -> now.minus(move.age()).isAfter(since))
-                .map(move -> (onlyOne ? "The address" : move.addresses()) + " moved in "
-                        + TextFormat.duration(move.duration().plusMillis(999)) + ".");
-        return oneLine(Stream.concat(report.describeHolders().limit(MAX_ITEMS), moves.limit(MAX_ITEMS)));
+    /** Says how long the given failovers took, and which hosts own the VIPs unless that is clear from them. */
+    private String describeVips(List<Failover> failovers) {
+        failovers.forEach(failover -> noticeIds.add(failover.id()));
+        Stream<String> moves = failovers.stream()
+                .limit(MAX_ITEMS)
+                .map(failover -> failover.addresses() + " failed over to " + failover.host() + " in "
+                        + TextFormat.preciseSeconds(failover.duration()) + ".");
+        boolean isOwnerClear = failovers.size() == 1
+                && report.describeHolders().count() == 1
+                && report.addresses().stream()
+                        .anyMatch(vip -> vip.holder()
+                                .equals(Optional.of(failovers.getFirst().host())));
+        return oneLine(Stream.concat(moves, report.describeHolders().limit(isOwnerClear ? 0 : MAX_ITEMS)));
     }
 
     /** Returns the remedy of the cause, and those of the obstacles among its effects. */
-    private List<String> toDo(Finding cause) {
+    private List<String> actions(Finding cause) {
         return cause.withVisibleEffects()
                 .filter(finding -> finding.equals(cause)
                         || (finding.code() != cause.code() && finding.code() != FindingCode.RECOVERY_BLOCKED))
                 .flatMap(finding -> Advice.forMessage(finding, self()).stream())
-                .map(step -> "To do: " + step)
+                .map(step -> "Action: " + step)
                 .toList();
     }
 
@@ -172,24 +306,53 @@ record MessageComposer(ClusterReport report, AlertHistory history, List<Problem>
         return report.presence().self().name();
     }
 
-    private static String titles(Stream<Finding> findings) {
-        return oneLine(findings.map(finding -> finding.title() + "."));
+    private static Event.Level levelOf(Finding finding) {
+        return finding.isError() ? Event.Level.ERROR : Event.Level.WARNING;
+    }
+
+    /** Lists the first few titles in one sentence, and counts the rest. */
+    private static String list(Stream<String> titles) {
+        List<String> all = titles.distinct().toList();
+        int shown = Math.min(all.size(), 2 * MAX_ITEMS);
+        return String.join("; ", all.subList(0, shown))
+                + (all.size() > shown ? "; and " + (all.size() - shown) + " more." : ".");
     }
 
     private static String oneLine(Stream<String> sentences) {
         return sentences.distinct().collect(Collectors.joining(" "));
     }
 
-    private AlertMessage message(AlertMessage.Kind kind, Event.Level level, String title, List<String> lines) {
+    private Draft finish(AlertMessage.Kind kind, Event.Level level, String title) {
         String text = lines.stream()
-                .filter(line -> !line.isEmpty())
+                .filter(line -> !line.isBlank())
                 .map(line -> Printable.line(Printable.truncate(line.strip(), MAX_LINE_LENGTH)))
                 .distinct()
                 .collect(Collectors.joining("\n"));
-        List<String> keys = firing.stream()
-                .map(problem -> problem.finding().key())
-                .distinct()
+        List<Alert> firing = announced.stream()
+                .map(problem -> new Alert(
+                        problem.id(),
+                        problem.finding().title(),
+                        AlertPolicy.groupOf(problem),
+                        problem.finding().host(),
+                        self()))
                 .toList();
-        return new AlertMessage(kind, level, title, text, keys, now, self());
+        Map<String, String> open = findOpen();
+        AlertMessage message = new AlertMessage(
+                kind,
+                level,
+                title,
+                text,
+                List.copyOf(open.keySet()),
+                firing.stream().map(Alert::key).distinct().toList(),
+                resolved.stream()
+                        .map(Alert::key)
+                        .distinct()
+                        .filter(key -> !open.containsKey(key))
+                        .toList(),
+                now,
+                self());
+        return new Draft(
+                Optional.of(message),
+                new DeliveryReceipt(firing, resolved.stream().map(Alert::id).toList(), List.copyOf(noticeIds)));
     }
 }

@@ -113,7 +113,7 @@ final class Notifier {
             state.recordFailure(target, failure.get(), nowMillis);
         } else {
             state.recordSuccess(target);
-            LOG.info("Message sent by {}: {}", target.configKey(), message.title());
+            LOG.info("Sent a notification to {}: {}", target.configKey(), message.title());
         }
         return failure;
     }

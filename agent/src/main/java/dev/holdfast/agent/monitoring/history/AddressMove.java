@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -84,13 +83,13 @@ public record AddressMove(
         Duration age = Duration.ofNanos(now - first.nanos);
         Optional<String> peer = findPeerName(moves, names).or(() -> first.peerAddress.map(IpAddress::toString));
         if (first.taken) {
-            // There is a gap only if a known MASTER has stopped advertising. A planned hand-over leaves no gap.
+            // There is a gap only if a known MASTER has stopped advertising. A planned handover leaves no gap.
             boolean failover = first.reason == TransitionReason.MASTER_DOWN && peer.isPresent();
             Duration clientWait = failover ? first.sinceLastAdvert : Duration.ZERO;
             Description text = first.describeTakeOver(self, vipText, peer);
             return List.of(new LocalEvent(
                     LocalEvent.Phase.ONE_OFF,
-                    Event.Kind.ADDRESS_MOVED,
+                    Event.Kind.VIP_MOVED,
                     key,
                     Optional.of(text),
                     age,
@@ -113,12 +112,12 @@ public record AddressMove(
         List<LocalEvent> events = new ArrayList<>();
         describeReleaseCause().ifPresent(cause -> {
             Description text =
-                    Description.of(vipText, self + " gives up " + vipText).because(cause);
-            events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ADDRESS_RELEASED, key, text, age));
+                    Description.of(vipText, self + " released " + vipText).because(cause);
+            events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.VIP_RELEASED, key, text, age));
         });
         if (peer.isPresent() && YIELD_REASONS.contains(reason)) {
-            Description text = Description.of(vipText, self + " leaves " + vipText + " to " + peer.get());
-            events.add(new LocalEvent(LocalEvent.Phase.YIELD, Event.Kind.ADDRESS_MOVED, key, text, age));
+            Description text = Description.of(vipText, self + " yielded " + vipText + " to " + peer.get());
+            events.add(new LocalEvent(LocalEvent.Phase.YIELD, Event.Kind.VIP_MOVED, key, text, age));
         }
         return List.copyOf(events);
     }
@@ -131,27 +130,29 @@ public record AddressMove(
         return switch (reason) {
             case STOPPED -> Optional.empty();
             case HIGHER_PRIORITY, HIGHER_ADDRESS -> failures;
-            case HANDED_OVER -> Optional.of("a hand-over");
+            case HANDED_OVER -> Optional.of("a handover was requested");
             default -> Optional.of(failures.orElse(reason.text()));
         };
     }
 
     private Description describeTakeOver(String self, String vipText, Optional<String> previousMaster) {
-        String title = self + " takes " + vipText + TextFormat.prefixIfPresent(" from ", previousMaster);
-        Description text = Description.of(vipText, title);
         if (previousMaster.isEmpty()) {
+            Description text = Description.of(vipText, self + " became MASTER for " + vipText);
             return reason == TransitionReason.MASTER_DOWN
-                    ? text.and("It hears no other holder.")
+                    ? text.and("No other host was advertising it.")
                     : text.because(reason.text());
         }
+        String previous = previousMaster.get();
+        Description takeover = Description.of(vipText, self + " took over " + vipText + " from " + previous);
         return switch (reason) {
             case MASTER_DOWN ->
-                Description.of(vipText, title + ", which fell silent")
-                        .and(String.format(
-                                Locale.ROOT, "The address moved in %.1f s.", sinceLastAdvert.toMillis() / 1e3));
-            case MASTER_RESIGNED -> Description.of(vipText, title + ", which hands over");
-            case PREEMPTED_LOWER_PRIORITY -> Description.of(vipText, title + ", which has a lower priority");
-            default -> text.because(reason.text());
+                Description.of(
+                        vipText,
+                        vipText + " failed over from " + previous + " to " + self + " in "
+                                + TextFormat.preciseSeconds(sinceLastAdvert));
+            case MASTER_RESIGNED -> Description.of(vipText, previous + " handed " + vipText + " over to " + self);
+            case PREEMPTED_LOWER_PRIORITY -> takeover.because(previous + " has a lower priority");
+            default -> takeover.because(reason.text());
         };
     }
 }

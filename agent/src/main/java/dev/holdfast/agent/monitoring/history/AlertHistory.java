@@ -1,6 +1,8 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.monitoring.history.DeliveryReceipt.Alert;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -9,84 +11,107 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The part of the event log that the next message to one receiver (a webhook or a command) needs. An
- * <em>incident</em> lasts from the first message that reports an error to the first message that reports none.
+ * The part of the event log that the next notification to one receiver (a webhook or a command) needs.
  *
- * @param lastReceipt the latest receipt, whichever host wrote it
- * @param lastSentMillis when that was written, on the logical clock of the event log
- * @param notices the one-off announcements and forced new clusters that no message has reported yet, oldest first
- * @param returns the latest return of each host and of the leader in the incident, or else since the latest message
- * @param failovers the latest failover of each group of addresses since the latest message
+ * @param open the alerts that any host has announced and no host has resolved yet, oldest first
+ * @param expiring the open alerts whose receipt must be written again, before the log evicts it
+ * @param lastSentMillis when the latest receipt was written, on the logical clock of the event log
+ * @param notices the one-off events that have not been announced yet, oldest first
+ * @param ends by key, the end of each problem that has not started again since
+ * @param missedReturns the returns of hosts that were back before an alert about them could be sent
+ * @param failovers the latest failover of each group of VIPs, unless it has been announced
  * @param clockMillis the current time on the logical clock of the event log, on which connected hosts agree
  */
 public record AlertHistory(
-        DeliveryReceipt lastReceipt,
+        List<Alert> open,
+        List<Alert> expiring,
         long lastSentMillis,
         List<Event> notices,
-        List<Event> returns,
+        Map<String, Event> ends,
+        List<Event> missedReturns,
         List<Failover> failovers,
         long clockMillis) {
-    /** How long some addresses were without a holder, and how long ago that ended. */
-    public record Failover(String addresses, Duration duration, Duration age) {}
 
-    /** Events that are older than this when the first message is sent are no longer reported. */
+    /** How long some VIPs were unavailable until {@code host} took them over, and how long ago that was. */
+    public record Failover(int id, String addresses, String host, Duration duration, Duration age) {}
+
+    /** Events that could not be announced within this time are only shown in the history. */
     private static final Duration MAX_AGE = Duration.ofMinutes(30);
 
-    /** The hosts notice the same end up to two polls apart. */
-    private static final long POLL_SLACK_MILLIS = 10_000;
+    /** A receipt is written again once this many entries follow it. */
+    private static final int RENEW_AFTER_ENTRIES = EventLog.MAX_ENTRIES_PER_HOST * 2 / 3;
 
-    /** Returns whether a failover or the loss of a host was over before any alarm went out. Clients may have noticed. */
-    public boolean hasUntoldOutage() {
-        return !lastReceipt.hasErrors()
-                && (!failovers.isEmpty() || returns.stream().anyMatch(event -> event.kind() == Event.Kind.HOST_BACK));
-    }
-
-    /** Returns a copy without the forced new clusters, which leaves them to a later message. */
-    public AlertHistory withoutForces() {
-        List<Event> others = notices.stream()
-                .filter(event -> event.kind() != Event.Kind.FORCED)
-                .toList();
-        return new AlertHistory(lastReceipt, lastSentMillis, others, returns, failovers, clockMillis);
-    }
+    private static final int MAX_NOTICES = 50;
 
     /** Extracts the history of one receiver. {@code now} is on the logical clock of the event log. */
     static AlertHistory of(Timeline timeline, String receiver, long now) {
-        DeliveryReceipt last = DeliveryReceipt.INITIAL;
+        List<LogEntry> entries = timeline.entries();
+        Map<String, Alert> open = new LinkedHashMap<>();
+        Map<String, Integer> positions = new HashMap<>();
+        Map<String, Long> resolvedAt = new HashMap<>();
+        Set<Integer> announced = new HashSet<>();
         long lastSent = 0;
-        long incidentStart = 0;
-        Set<Integer> sentNotices = new HashSet<>();
-        for (LogEntry entry : timeline.entries()) {
+        for (int position = 0; position < entries.size(); position++) {
+            LogEntry entry = entries.get(position);
             if (entry.event().receipt().isPresent() && entry.event().key().equals(receiver)) {
-                if (!last.hasErrors()) {
-                    // No incident was open, so one can have started only after the previous message.
-                    incidentStart = Math.max(lastSent, entry.logicalTime() - MAX_AGE.toMillis());
+                DeliveryReceipt receipt = entry.event().receipt().get();
+                for (Alert alert : receipt.firing()) {
+                    open.put(alert.id(), alert);
+                    positions.put(alert.id(), position);
                 }
-                last = entry.event().receipt().get();
+                for (String id : receipt.resolved()) {
+                    open.remove(id);
+                    resolvedAt.put(id, entry.logicalTime());
+                }
+                announced.addAll(receipt.notices());
                 lastSent = entry.logicalTime();
-                sentNotices.addAll(last.notices());
             }
         }
-        long oldest = now - MAX_AGE.toMillis();
-        List<Event> notices = timeline.itemsAfter(oldest).stream()
-                .map(Timeline.Item::event)
-                .filter(event -> event.kind() == Event.Kind.NOTICE || event.kind() == Event.Kind.FORCED)
-                .filter(event -> !sentNotices.contains(DeliveryReceipt.id(event.key())))
-                .limit(DeliveryReceipt.MAX_IDS)
+        List<Alert> expiring = open.values().stream()
+                .filter(alert -> entries.size() - positions.getOrDefault(alert.id(), 0) > RENEW_AFTER_ENTRIES)
                 .toList();
-        Map<String, Event> returns = new LinkedHashMap<>();
-        Map<String, Failover> failovers = new TreeMap<>();
-        long start = last.hasErrors() ? incidentStart : Math.max(lastSent, oldest);
-        for (Timeline.Item item : timeline.itemsAfter(start)) {
-            long time = item.source().eventTime();
-            // Another host may record a return only after the previous all-clear has told it.
-            if (item.event().kind().isReturn() && time >= start + POLL_SLACK_MILLIS) {
-                returns.put(item.event().key(), item.event());
-            } else if (item.failover().isPositive() && item.source().logicalTime() > lastSent) {
-                String addresses = item.event().description().subject();
-                failovers.put(addresses, new Failover(addresses, item.failover(), Duration.ofMillis(now - time)));
+
+        Map<String, Event> ends = new HashMap<>();
+        for (Event event : timeline.events()) {
+            if (event.kind().level() == Event.Level.OK) {
+                ends.put(event.key(), event);
+            } else {
+                ends.remove(event.key());
             }
         }
+
+        List<Timeline.Item> recent = timeline.itemsAfter(now - MAX_AGE.toMillis());
+        List<Event> notices = recent.stream()
+                .map(Timeline.Item::event)
+                .filter(event -> event.kind().isAnnounced() && !announced.contains(DeliveryReceipt.id(event.key())))
+                .limit(MAX_NOTICES)
+                .toList();
+        Map<String, Event> missedReturns = new LinkedHashMap<>();
+        Map<String, Failover> failovers = new TreeMap<>();
+        for (Timeline.Item item : recent) {
+            Event event = item.event();
+            long time = item.source().eventTime();
+            if (event.kind() == Event.Kind.HOST_BACK
+                    && !open.containsKey(event.key())
+                    && time > resolvedAt.getOrDefault(event.key(), Long.MIN_VALUE)) {
+                missedReturns.put(event.key(), event);
+            } else if (item.failover().isPositive()) {
+                String addresses = event.description().subject();
+                int id = DeliveryReceipt.id(event.key() + "/" + item.source().logicalTime());
+                failovers.put(
+                        addresses,
+                        new Failover(id, addresses, event.host(), item.failover(), Duration.ofMillis(now - time)));
+            }
+        }
+        failovers.values().removeIf(failover -> announced.contains(failover.id()));
         return new AlertHistory(
-                last, lastSent, notices, List.copyOf(returns.values()), List.copyOf(failovers.values()), now);
+                List.copyOf(open.values()),
+                expiring,
+                lastSent,
+                notices,
+                ends,
+                List.copyOf(missedReturns.values()),
+                List.copyOf(failovers.values()),
+                now);
     }
 }

@@ -1,30 +1,67 @@
 package dev.holdfast.agent.monitoring.history;
 
-import java.util.Set;
-import java.util.stream.Collectors;
+import dev.holdfast.agent.monitoring.problems.Problem;
+import dev.holdfast.agent.runtime.text.Printable;
+import dev.holdfast.swarm.core.finding.Finding;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 
 /**
- * Records the content of a delivered alert message. Receipts are replicated with the event log, so that neither
- * another host nor a restarted agent repeats the message.
+ * Records what a delivered notification has announced. Receipts are replicated with the event log, so that no host
+ * repeats the notification, and any host can resolve its alerts. A receipt only lists changes, which lets the receipts
+ * from both sides of a network partition be merged.
  *
- * @param problems the {@linkplain #id ids} of the problems that were open
- * @param notices the ids of the one-off announcements that the message contained
- * @param hasErrors whether at least one of the problems was an error
+ * @param firing the alerts that were announced
+ * @param resolved the ids of the alerts that were resolved
+ * @param notices the {@linkplain #id ids} of the one-off events that were announced
  */
-public record DeliveryReceipt(Set<Integer> problems, Set<Integer> notices, boolean hasErrors) {
-    /** The state of a receiver that has had no message. */
-    public static final DeliveryReceipt INITIAL = new DeliveryReceipt(Set.of(), Set.of(), false);
+public record DeliveryReceipt(List<Alert> firing, List<String> resolved, List<Integer> notices) {
+    /** The most items of each kind in one log entry, so that a batch of entries fits into a peer message. */
+    private static final int MAX_ITEMS = 6;
 
-    /** The maximum size of each set. */
-    public static final int MAX_IDS = 50;
+    private static final int MAX_TITLE_LENGTH = 120;
 
-    public DeliveryReceipt {
-        problems = problems.stream().limit(MAX_IDS).collect(Collectors.toUnmodifiableSet());
-        notices = notices.stream().limit(MAX_IDS).collect(Collectors.toUnmodifiableSet());
+    /**
+     * A problem that a receiver has been notified of.
+     *
+     * @param id the {@linkplain Problem#id id} of the problem
+     * @param group the name that the alerts of one incident share; see {@code AlertPolicy}
+     * @param reporter the host that reported the finding, unless it comes from comparing several hosts
+     * @param sender the host that sent the notification
+     */
+    public record Alert(String id, String title, String group, Optional<String> reporter, String sender) {
+        public Alert {
+            title = Printable.line(Printable.truncate(title, MAX_TITLE_LENGTH));
+        }
+
+        public String key() {
+            return Problem.keyOf(id);
+        }
+
+        /** Returns as much of the problem's finding as the alert has recorded. */
+        public Finding toFinding() {
+            Finding finding = Problem.findingOf(key(), title);
+            return reporter.map(finding::asLocal).orElse(finding);
+        }
     }
 
-    /** Returns a short id for the key of a problem or notice, which is the same on all hosts. */
+    /** Returns a short id for the key of a one-off event, which is the same on all hosts. */
     public static int id(String key) {
         return key.hashCode();
+    }
+
+    /** Splits this receipt into one or more that each fit into a log entry. */
+    List<DeliveryReceipt> split() {
+        int size = Math.max(firing.size(), Math.max(resolved.size(), notices.size()));
+        List<DeliveryReceipt> parts = new ArrayList<>();
+        for (int from = 0; from == 0 || from < size; from += MAX_ITEMS) {
+            parts.add(new DeliveryReceipt(slice(firing, from), slice(resolved, from), slice(notices, from)));
+        }
+        return parts;
+    }
+
+    private static <T> List<T> slice(List<T> items, int from) {
+        return items.stream().skip(from).limit(MAX_ITEMS).toList();
     }
 }

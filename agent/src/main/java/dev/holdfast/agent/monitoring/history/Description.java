@@ -31,7 +31,7 @@ public record Description(String subject, String title, Optional<String> detail)
     }
 
     Description because(String reason) {
-        return and("The reason: " + reason + ".");
+        return and("Reason: " + reason + ".");
     }
 
     /** Returns the title and the detail in one line. */

@@ -43,14 +43,20 @@ public record Event(
         MAINTENANCE(Level.INFO),
         HOST_LOST(Level.WARNING),
         HOST_BACK(Level.OK),
-        ADDRESS_MOVED(Level.INFO),
-        /** A host has given up a virtual address; the text has the reason. */
-        ADDRESS_RELEASED(Level.INFO),
+        VIP_MOVED(Level.INFO),
+        /** A host has released a VIP; the text has the reason. */
+        VIP_RELEASED(Level.INFO),
         QUORUM_LOST(Level.ERROR),
         QUORUM_BACK(Level.OK),
 
-        /** A new cluster was forced. */
+        /** A host has tried to force a new cluster. One of the next two kinds follows with the outcome. */
         FORCED(Level.WARNING),
+        /** A forced recovery has completed. */
+        RECOVERED(Level.OK),
+        /** A forced recovery has failed, or has stopped before it was complete. */
+        RECOVERY_FAILED(Level.ERROR),
+        /** The agents have all restarted after an unclean shutdown, so none of them could report the outage. */
+        CLUSTER_RESTART(Level.WARNING),
 
         /** A one-off announcement, such as a changed setting. */
         NOTICE(Level.INFO),
@@ -58,11 +64,10 @@ public record Event(
         ACTED(Level.INFO),
 
         /** A warning has persisted and needs an operator's attention. */
-        TO_DO(Level.WARNING),
-        /** A {@link #TO_DO} warning has ended. */
-        DONE(Level.OK),
+        WARNING(Level.WARNING),
         ERROR(Level.ERROR),
-        ERROR_OVER(Level.OK),
+        /** A warning or an error has ended. */
+        RESOLVED(Level.OK),
         /** A newer version has recorded the event. */
         @JsonEnumDefaultValue
         UNKNOWN(Level.INFO);
@@ -71,6 +76,11 @@ public record Event(
 
         Kind(Level level) {
             this.level = level;
+        }
+
+        /** Returns whether events of this kind cause a notification of their own. */
+        boolean isAnnounced() {
+            return this == NOTICE || this == RECOVERED || this == CLUSTER_RESTART;
         }
 
         boolean isReturn() {

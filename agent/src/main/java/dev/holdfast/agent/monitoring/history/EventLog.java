@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
@@ -116,6 +117,13 @@ final class EventLog {
 
     synchronized List<Finding> problemsToResume(String host) {
         return timeline.problemsToResume(host, runId, logicalTime());
+    }
+
+    /** Appends the transitions of this host's problem tracker, and a restart of the whole cluster if there was one. */
+    synchronized void writeProblems(String host, Problems problems) {
+        List<LocalEvent> events = new ArrayList<>(timeline.toEvents(host, problems));
+        timeline.findClusterRestart(problems.report().presence(), logicalTime()).ifPresent(events::add);
+        List<LogEntry> _ = write(host, events);
     }
 
     synchronized AlertHistory alertHistory(String receiver) {

@@ -135,12 +135,12 @@ public final class HistoryRecorder implements AutoCloseable {
 
     /** Records the problems that have started or ended. */
     public void recordTransitions(Problems problems) {
-        log.write(hostName.get(), log.timeline().toEvents(hostName.get(), problems));
+        log.writeProblems(hostName.get(), problems);
         job.wake();
     }
 
     /**
-     * Announces something once, in the history and in a message. Any number of hosts may announce the same thing.
+     * Announces something once, in the history and in a notification. Any number of hosts may announce the same thing.
      *
      * @param key identifies the occurrence; further notices with this key are ignored
      * @param text the announcement, without secrets
@@ -154,9 +154,10 @@ public final class HistoryRecorder implements AutoCloseable {
         write(LocalEvent.maintenance(hostName.get(), on));
     }
 
-    /** Records a delivered message, so that no host repeats it. */
+    /** Records a delivered notification, so that no host repeats it. */
     public void recordDelivery(String receiver, DeliveryReceipt receipt) {
-        write(LocalEvent.delivered(receiver, receipt));
+        log.write(hostName.get(), LocalEvent.deliveredInParts(receiver, receipt));
+        job.wake();
     }
 
     private void write(LocalEvent event) {

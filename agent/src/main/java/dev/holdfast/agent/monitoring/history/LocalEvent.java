@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -42,6 +43,10 @@ record LocalEvent(
         START_IN_MINORITY,
         /** The end of a problem. */
         END,
+        /** The end of a problem that had gaps, or that ended while the agent was not running. Its duration is unknown. */
+        END_UNTIMED,
+        /** The start of an agent shortly after its host has booted. */
+        BOOT,
         /** This host has yielded a virtual address to another host, which may record the same move. */
         YIELD
     }
@@ -63,18 +68,20 @@ record LocalEvent(
     }
 
     static LocalEvent agentStarted(String host, boolean justBooted) {
-        return aboutHost(
+        return new LocalEvent(
+                justBooted ? Phase.BOOT : Phase.ONE_OFF,
                 Event.Kind.AGENT_STARTED,
-                host,
-                "Holdfast starts on " + host + (justBooted ? ", which has just booted" : ""));
+                "agent/" + host,
+                Description.of(host, "Holdfast started on " + host + (justBooted ? " after a boot" : "")),
+                Duration.ZERO);
     }
 
     static LocalEvent agentStopped(String host) {
-        return aboutHost(Event.Kind.AGENT_STOPPED, host, "Holdfast is stopped on " + host);
+        return aboutHost(Event.Kind.AGENT_STOPPED, host, "Holdfast was stopped on " + host);
     }
 
     static LocalEvent maintenance(String host, boolean on) {
-        return aboutHost(Event.Kind.MAINTENANCE, host, (on ? "Maintenance begins on " : "Maintenance ends on ") + host);
+        return aboutHost(Event.Kind.MAINTENANCE, host, host + (on ? " entered" : " left") + " maintenance mode");
     }
 
     private static LocalEvent aboutHost(Event.Kind kind, String host, String title) {
@@ -92,6 +99,11 @@ record LocalEvent(
                 Optional.of(receipt));
     }
 
+    /** Returns the events that record a receipt of any size. */
+    static List<LocalEvent> deliveredInParts(String receiver, DeliveryReceipt receipt) {
+        return receipt.split().stream().map(part -> delivered(receiver, part)).toList();
+    }
+
     /** Returns the event for the start or the end of a problem. */
     static LocalEvent of(Transition transition, boolean inMinority) {
         Finding finding = transition.problem().finding();
@@ -104,13 +116,17 @@ record LocalEvent(
                 && finding.code() == FindingCode.SWARM_NO_LEADER
                 && finding.subject().equals(Finding.SWARM)) {
             kind = start ? Event.Kind.QUORUM_LOST : Event.Kind.QUORUM_BACK;
-        } else if (finding.isError()) {
-            kind = start ? Event.Kind.ERROR : Event.Kind.ERROR_OVER;
+        } else if (start) {
+            kind = finding.isError() ? Event.Kind.ERROR : Event.Kind.WARNING;
         } else {
-            kind = start ? Event.Kind.TO_DO : Event.Kind.DONE;
+            kind = Event.Kind.RESOLVED;
         }
-        Phase phase = !start ? Phase.END : inMinority ? Phase.START_IN_MINORITY : Phase.START;
-
+        Phase phase;
+        if (start) {
+            phase = inMinority ? Phase.START_IN_MINORITY : Phase.START;
+        } else {
+            phase = transition.problem().continuous() ? Phase.END : Phase.END_UNTIMED;
+        }
         return new LocalEvent(
                 phase,
                 kind,

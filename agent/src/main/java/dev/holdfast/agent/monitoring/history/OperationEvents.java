@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -7,6 +8,8 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.recovery.RecoveryOutcome;
+import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
@@ -27,6 +30,9 @@ import java.util.stream.Stream;
 final class OperationEvents {
     /** Older operations are ignored: their events may have been evicted from the log, and would be recorded again. */
     private static final Duration MAX_OPERATION_AGE = Duration.ofHours(1);
+
+    /** A recovery that has no outcome after this time is recorded as not completed. */
+    private static final Duration MAX_RECOVERY_TIME = Duration.ofMinutes(15);
 
     /** Pins that appear within this time after a force are attributed to its watchdog. */
     private static final Duration WATCHDOG_TIME = Duration.ofMinutes(5);
@@ -53,12 +59,20 @@ final class OperationEvents {
             if (isNew(key, timeline)) {
                 events.addAll(toEvents(entry, key, self, world));
             }
+            if (entry.action() == Action.FORCE) {
+                for (LocalEvent outcome : findOutcome(entry, key, self, world, timeline).stream().toList()) {
+                    recentKeys.add(outcome.key());
+                    if (isNew(outcome.key(), timeline)) {
+                        events.add(outcome);
+                    }
+                }
+            }
             for (Operation.ServicePin pin : findWatchdogPins(entry, world)) {
                 String pinKey = key + "/" + pin.serviceId();
                 recentKeys.add(pinKey);
                 if (isNew(pinKey, timeline)) {
                     Description text = Description.of(
-                                    self, self + " pins " + Operation.ServicePin.describe(List.of(pin)))
+                                    self, self + " pinned " + Operation.ServicePin.describe(List.of(pin)))
                             .because(Reason.PIN_NEEDED.text());
                     Duration age = world.now().since(entry.endedAt());
                     events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));
@@ -75,19 +89,66 @@ final class OperationEvents {
         LocalEvent event = new LocalEvent(LocalEvent.Phase.ONE_OFF, kind, key, describeEntry(self, entry, world), age);
         if (entry.operation() instanceof Operation.Force force && force.hasUnnamedVolumes()) {
             Description text = Description.of(
-                            self, self + " keeps its tasks' old unnamed volumes in stopped containers")
+                            self, self + " kept the old anonymous volumes of its tasks in stopped containers")
                     .and("List them with docker ps -a -f label=" + ServiceGateway.KEPT_LABEL
-                            + "; that label has the command that deletes them.");
+                            + ". The label's value is the command that deletes them.");
             return List.of(
                     event, new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, key + "/volumes", text, age));
         }
         return List.of(event);
     }
 
+    /**
+     * Returns how the recovery that began with the given force has ended, or empty while that is open. A recovery that
+     * has stopped may still complete later, and then gets a second event.
+     */
+    private static Optional<LocalEvent> findOutcome(
+            ActionHistory.Entry force, String forceKey, String self, World world, Timeline timeline) {
+        boolean isLatest = world.history().lastExecuted(Action.FORCE).equals(Optional.of(force));
+        RecoveryOutcome outcome = isLatest ? RecoveryOutcome.of(world).orElse(null) : null;
+        String completedKey = forceKey + "/completed";
+        if (outcome instanceof RecoveryOutcome.Completed(Timestamp end, boolean restartDeferred)) {
+            Description text = Description.of(
+                            self, self + " recovered the Swarm in " + TextFormat.duration(end.since(force.startedAt())))
+                    .and("It forced a new cluster, which restarted the tasks on " + self + ".");
+            return Optional.of(new LocalEvent(
+                    LocalEvent.Phase.ONE_OFF,
+                    Event.Kind.RECOVERED,
+                    completedKey,
+                    restartDeferred ? text.and("Docker will be restarted once that does not cost the quorum.") : text,
+                    world.now().since(end)));
+        }
+        if (isRecorded(completedKey, timeline)) {
+            return Optional.empty();
+        }
+        Timestamp end = force.failed() ? force.endedAt() : world.now();
+        String result;
+        if (force.failed()) {
+            result = "failed after ";
+        } else if (outcome instanceof RecoveryOutcome.Incomplete) {
+            result = "stopped before it was complete, after ";
+        } else if (force.result() == Result.INCOMPLETE
+                || !isLatest
+                || force.endedAt().hasReachedAge(MAX_RECOVERY_TIME, world.now())) {
+            result = "had not completed after ";
+        } else {
+            return Optional.empty();
+        }
+        String title = "The recovery on " + self + " " + result + TextFormat.duration(end.since(force.startedAt()));
+        return Optional.of(new LocalEvent(
+                LocalEvent.Phase.ONE_OFF,
+                Event.Kind.RECOVERY_FAILED,
+                forceKey + "/failed",
+                Description.of(self, title),
+                world.now().since(end)));
+    }
+
     private boolean isNew(String key, Timeline timeline) {
-        return !recordedOperationKeys.contains(key)
-                && timeline.entries().stream()
-                        .noneMatch(entry -> entry.event().key().equals(key));
+        return !recordedOperationKeys.contains(key) && !isRecorded(key, timeline);
+    }
+
+    private static boolean isRecorded(String key, Timeline timeline) {
+        return timeline.entries().stream().anyMatch(entry -> entry.event().key().equals(key));
     }
 
     /**
@@ -147,12 +208,13 @@ final class OperationEvents {
         Description text = Description.of(self, self + " " + description.get());
         return Optional.of(
                 switch (entry.result()) {
-                    case FAILURE -> text.and("The call fails: " + entry.message() + ".");
-                    case INCOMPLETE -> text.and("The agent ends before that is done.");
-                    case UNKNOWN -> text.and("The agent ends before it learns the result.");
+                    case FAILURE -> Description.of(self, "The " + entry.action().label() + " operation failed on " + self)
+                            .and("Error: " + entry.message() + ".");
+                    case INCOMPLETE -> text.and("The agent stopped before the operation had completed.");
+                    case UNKNOWN -> text.and("The agent stopped during the operation, so the result is unknown.");
                     default ->
                         entry.action() == Action.DRAIN || entry.action() == Action.PAUSE
-                                ? text.and("That keeps new tasks away until the old ones have ended.")
+                                ? text.and("This keeps new tasks from starting until the old ones have stopped.")
                                 : text.because(entry.act().reason().text());
                 });
     }
@@ -162,33 +224,33 @@ final class OperationEvents {
         String subject = operation.subject();
         String node = world.persistentState().taskMap().hostOf(subject);
         return switch (operation) {
-            case Operation.Force _ -> Optional.of("forces a new cluster, which restarts its tasks");
-            case Operation.RestartDocker _ -> Optional.of("restarts Docker");
-            case Operation.StopContainer _ -> Optional.of("stops the container " + containerName(subject, world));
-            case Operation.StartContainer _ -> Optional.of("starts the container " + containerName(subject, world));
+            case Operation.Force _ -> Optional.of("forced a new cluster");
+            case Operation.RestartDocker _ -> Optional.of("restarted Docker");
+            case Operation.StopContainer _ -> Optional.of("stopped the container " + containerName(subject, world));
+            case Operation.StartContainer _ -> Optional.of("started the container " + containerName(subject, world));
             case Operation.StartService _ ->
-                Optional.of("starts the service "
+                Optional.of("started the service "
                         + findService(subject, world).map(SwarmService::name).orElse(subject));
             case Operation.Requeue requeue ->
-                Optional.of("has Swarm place "
+                Optional.of("made Swarm reschedule "
                                 + findService(subject, world)
                                         .map(SwarmService::name)
-                                        .orElse(subject) + " anew")
+                                        .orElse(subject))
                         .filter(_ -> requeue.add());
-            case Operation.RemoveLink _ -> Optional.of("removes the link " + subject);
-            case Operation.Reconnect _ -> Optional.of("resets its connection to " + subject);
-            case Operation.Leave _ -> Optional.of("leaves the Swarm");
-            case Operation.Join _ -> Optional.of("joins the Swarm");
-            case Operation.Demote _ -> Optional.of("demotes " + node);
-            case Operation.Remove _ -> Optional.of("removes the node " + node);
-            case Operation.Pin pin -> Optional.of("pins " + Operation.ServicePin.describe(pin.pins()));
-            case Operation.Unpin unpin -> Optional.of("unpins " + Operation.ServicePin.describe(unpin.pins()));
+            case Operation.RemoveLink _ -> Optional.of("removed the network interface " + subject);
+            case Operation.Reconnect _ -> Optional.of("reset its connection to " + subject);
+            case Operation.Leave _ -> Optional.of("left the Swarm");
+            case Operation.Join _ -> Optional.of("joined the Swarm");
+            case Operation.Demote _ -> Optional.of("demoted " + node);
+            case Operation.Remove _ -> Optional.of("removed the node " + node);
+            case Operation.Pin pin -> Optional.of("pinned " + Operation.ServicePin.describe(pin.pins()));
+            case Operation.Unpin unpin -> Optional.of("unpinned " + Operation.ServicePin.describe(unpin.pins()));
             case Operation.Drain _, Operation.Pause _ ->
                 Optional.of(operation.nodeIds().stream()
                         .map(world.persistentState().taskMap()::hostOf)
                         .collect(Collectors.joining(
-                                ", ", operation instanceof Operation.Drain ? "drains " : "pauses ", "")));
-            case Operation.Activate _ -> Optional.of("makes the node " + node + " active again");
+                                ", ", operation instanceof Operation.Drain ? "drained " : "paused ", "")));
+            case Operation.Activate _ -> Optional.of("made the node " + node + " active again");
             case Operation.Snapshot _,
                     Operation.AbortJoin _,
                     Operation.Label _,

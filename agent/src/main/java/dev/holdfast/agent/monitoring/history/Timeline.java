@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.problems.Transition;
+import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -63,6 +65,9 @@ final class Timeline {
     /** The hosts whose agent has recorded a start, and no stop since. */
     private final Set<String> runningAgents = new HashSet<>();
 
+    /** For each host, the latest start of an agent whose previous run recorded no stop. */
+    private final Map<String, LogEntry> uncleanStarts = new HashMap<>();
+
     /** The latest move shown for each virtual address, by event key. */
     private final Map<String, LogEntry> lastMoves = new HashMap<>();
 
@@ -72,8 +77,16 @@ final class Timeline {
     /** An event, and the log entry that reported it. {@code failover} is positive if the address had no holder. */
     record Item(LogEntry source, Event event, Duration failover) {}
 
-    /** An open problem: the entry that first reported it, the running agents that have reported it, and its titles so far. */
-    private record Occurrence(LogEntry start, Set<String> observers, Set<String> titles) {}
+    /**
+     * An open problem.
+     *
+     * @param start the entry that first reported it
+     * @param observers the hosts whose running agent has reported it
+     * @param timekeepers the hosts that have watched it from its start, without a crash. Its duration is only known
+     *     while there is one
+     * @param titles its titles so far
+     */
+    private record Occurrence(LogEntry start, Set<String> observers, Set<String> timekeepers, Set<String> titles) {}
 
     private Timeline(List<LogEntry> entries) {
         this.entries = entries;
@@ -117,6 +130,11 @@ final class Timeline {
                 .toList();
     }
 
+    /** Returns the event for a restart of all hosts that has not been recorded yet. */
+    Optional<LocalEvent> findClusterRestart(Presence presence, long now) {
+        return ClusterRestart.detect(entries, uncleanStarts, presence, now);
+    }
+
     /** Returns the items that were written after the given time on the logical clock of the event log. */
     List<Item> itemsAfter(long logicalTime) {
         return items.stream()
@@ -149,8 +167,8 @@ final class Timeline {
     private void process(LogEntry entry) {
         switch (entry.event().phase()) {
             case START, START_IN_MINORITY -> processStart(entry);
-            case END -> processEnd(entry);
-            case ONE_OFF, YIELD -> processOneOff(entry);
+            case END, END_UNTIMED -> processEnd(entry);
+            case ONE_OFF, BOOT, YIELD -> processOneOff(entry);
         }
     }
 
@@ -184,12 +202,11 @@ final class Timeline {
     }
 
     private void processOneOff(LogEntry entry) {
-
         LocalEvent event = entry.event();
         UnaryOperator<Description> complete = UnaryOperator.identity();
         Duration failover = event.clientWait();
         switch (event.kind()) {
-            case NOTICE -> {
+            case NOTICE, CLUSTER_RESTART -> {
                 boolean isFirstCopy = noticeKeys.add(event.key());
                 if (!isFirstCopy) {
                     return;
@@ -204,17 +221,21 @@ final class Timeline {
                 }
                 boolean wasStopped = runningAgents.add(entry.host());
                 if (!wasStopped) {
-                    complete = text -> text.and("Its last run ended without a stop, as in a power loss or a crash.");
+                    uncleanStarts.put(entry.host(), entry);
+                    complete = text -> text.and("Its previous run ended uncleanly, as in a power failure or a crash.");
+                }
+                if (!wasStopped || event.phase() == LocalEvent.Phase.BOOT) {
+                    openProblems.values().forEach(open -> open.timekeepers().remove(entry.host()));
                 }
             }
-            case ADDRESS_MOVED -> {
+            case VIP_MOVED -> {
                 if (isOtherSideOfLastMove(entry)) {
                     return;
                 }
                 lastMoves.put(event.key(), entry);
                 if (event.isFailover() && wasCutOff(entry)) {
                     complete = text -> Description.of(
-                            text.subject(), entry.host() + " takes " + text.subject() + " while it is cut off");
+                            text.subject(), entry.host() + " claimed " + text.subject() + " while it was isolated");
                     failover = Duration.ZERO;
                 }
             }
@@ -238,8 +259,11 @@ final class Timeline {
                 && wasCutOff(entry)) {
             return;
         }
-        Occurrence open =
-                openProblems.computeIfAbsent(event.key(), _ -> new Occurrence(entry, new HashSet<>(), new HashSet<>()));
+        Occurrence open = openProblems.computeIfAbsent(
+                event.key(), _ -> new Occurrence(entry, new HashSet<>(), new HashSet<>(), new HashSet<>()));
+        if (Math.abs(entry.eventTime() - open.start().eventTime()) <= PARTITION_SLACK_MILLIS) {
+            open.timekeepers().add(entry.host());
+        }
         // A host reports a second start when the problem has become worse.
         boolean isWorse = !open.observers().add(entry.host());
         if ((open.start().equals(entry) || isWorse) && open.titles().add(titleOf(entry))) {
@@ -259,9 +283,11 @@ final class Timeline {
         long logicalMillis = end.eventTime() - open.start().eventTime();
         boolean clocksAgree =
                 duration.isPositive() && Math.abs(logicalMillis - duration.toMillis()) <= CLOCK_TOLERANCE_MILLIS;
-        String after = clocksAgree ? " after " + TextFormat.duration(duration) : "";
+        boolean wasWatched =
+                end.event().phase() == LocalEvent.Phase.END && !open.timekeepers().isEmpty();
+        String after = clocksAgree && wasWatched ? " after " + TextFormat.duration(duration) : "";
         String title =
-                end.event().kind().isReturn() ? titleOf(end) + after : "Over" + after + ": " + titleOf(open.start());
+                end.event().kind().isReturn() ? titleOf(end) + after : "Resolved" + after + ": " + titleOf(open.start());
         addItem(end, text -> Description.of(text.subject(), title), Duration.ZERO);
     }
 

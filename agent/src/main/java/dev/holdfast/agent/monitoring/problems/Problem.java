@@ -16,6 +16,8 @@ import java.util.Optional;
  * @param present whether the latest report has it. If not, it is ending or can't be measured now
  * @param goneSince since when it has been measured to be gone
  * @param relapse whether it had fired and was resolved shortly before
+ * @param continuous whether it has been present since it began, as far as this agent could see. Otherwise the time
+ *     since then is not its duration
  * @param outage whether it follows only the time in which a service serves nobody. That is tracked beside the
  *     service's general problem, so that it is news even while that one is open
  */
@@ -27,13 +29,16 @@ public record Problem(
         boolean present,
         Optional<Timestamp> goneSince,
         boolean relapse,
+        boolean continuous,
         boolean outage) {
+
+    private static final String OUTAGE_PREFIX = "outage/";
 
     /** The stages of a problem, as in Prometheus. */
     public enum Stage {
-        /** It is expected, or its cause says it all. Its delay does not run. */
+        /** It is expected, or adds nothing to its cause. Its delay does not run. */
         MUTED,
-        /** It is not yet old enough to tell anybody. */
+        /** It has not yet lasted long enough to be reported. */
         PENDING,
         /** It has lasted for its delay. It keeps firing through short gaps, and while it can't be measured. */
         FIRING,
@@ -44,6 +49,16 @@ public record Problem(
     /** Returns the key. The same fault on several hosts is one problem, and so are all faults of one service. */
     public static String key(FindingCode code, String subject) {
         return (code.isServiceFault() ? FindingCode.SERVICE_DEGRADED : code).label() + "/" + subject;
+    }
+
+    /** Returns whether the {@link #id} is that of a service's outage, rather than of its general problem. */
+    public static boolean isOutage(String id) {
+        return id.startsWith(OUTAGE_PREFIX);
+    }
+
+    /** Returns the {@link #key} of the problem with the given {@link #id}. */
+    public static String keyOf(String id) {
+        return isOutage(id) ? id.substring(OUTAGE_PREFIX.length()) : id;
     }
 
     /** Returns a finding that has the given {@link #key}. */
@@ -63,7 +78,7 @@ public record Problem(
     }
 
     static String id(Finding finding, boolean outage) {
-        return key(finding.code(), finding.subject()) + (outage ? "/outage" : "");
+        return (outage ? OUTAGE_PREFIX : "") + key(finding.code(), finding.subject());
     }
 
     public boolean isFiring() {
@@ -76,15 +91,15 @@ public record Problem(
     }
 
     Problem inStage(Stage next) {
-        return new Problem(finding, cause, next, since, present, goneSince, relapse, outage);
+        return new Problem(finding, cause, next, since, present, goneSince, relapse, continuous, outage);
     }
 
     Problem asOutage() {
-        return new Problem(finding, cause, stage, since, present, goneSince, relapse, /* outage= */ true);
+        return new Problem(finding, cause, stage, since, present, goneSince, relapse, continuous, /* outage= */ true);
     }
 
     Problem absent(Optional<Timestamp> gone) {
-        return new Problem(finding, cause, stage, since, /* present= */ false, gone, relapse, outage);
+        return new Problem(finding, cause, stage, since, /* present= */ false, gone, relapse, continuous, outage);
     }
 
     boolean isGoneFor(Duration time, Timestamp now) {

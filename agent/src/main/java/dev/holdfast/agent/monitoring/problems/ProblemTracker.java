@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.problems;
 
 import dev.holdfast.agent.monitoring.problems.Problem.Stage;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -10,10 +11,13 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -24,10 +28,10 @@ import java.util.stream.Stream;
  */
 public final class ProblemTracker {
 
-    /** Views ask each second. Those reports must not turn short blips into an alarm that only comes while somebody looks. */
+    /** The status page polls every second. That must not turn blips into alerts that only fire while it is open. */
     private static final Duration MIN_STEP = Duration.ofSeconds(4);
 
-    /** How long a host must be unheard. It outlasts the restart of an agent. */
+    /** How long a host must be silent. This is longer than the restart of an agent. */
     private static final Duration HOST_DELAY = Duration.ofSeconds(14);
 
     /** The delay for errors, which outlasts an election, a typical deployment, or Docker's first health check. */
@@ -53,6 +57,12 @@ public final class ProblemTracker {
     /** The title with which each firing problem began, by key, so that it ends under the same name. */
     private final Map<String, String> firstTitles = new HashMap<>();
 
+    /** The problems from the agent's previous run that this run has neither seen nor found to be gone. */
+    private final Set<String> resumedIds = new HashSet<>();
+
+    /** For each problem, the hosts that were answering when it was last reported. */
+    private final Map<String, Set<String>> answeringHosts = new HashMap<>();
+
     /** The state of each host and of its Docker in the latest report. */
     private Map<String, HostState> hostStates = Map.of();
 
@@ -75,9 +85,11 @@ public final class ProblemTracker {
                     /* present= */ false,
                     Optional.empty(),
                     /* relapse= */ false,
+                    /* continuous= */ false,
                     /* outage= */ false);
             problems.put(problem.id(), problem);
             firstTitles.put(problem.id(), finding.title());
+            resumedIds.add(problem.id());
             if (finding.code().isServiceFault()) {
                 // The history does not say whether it was an outage. If not, this one ends unnoticed.
                 problems.put(Problem.id(finding, /* outage= */ true), problem.asOutage());
@@ -106,15 +118,17 @@ public final class ProblemTracker {
         for (Finding cause : report.problems()) {
             // Of several findings for one problem, the visible one speaks for it.
             Stream.concat(cause.withVisibleEffects(), cause.effects().stream())
-                    // An alarm that has become a note ends, unless it only waits for planned work.
+                    // A problem that has become a note ends, unless planned work may be the only reason for that.
                     .filter(finding -> finding.isProblem() || presence.hasPlannedWork())
                     .flatMap(finding -> observe(finding, cause, presence, now))
                     .forEach(problem -> reported.putIfAbsent(problem.id(), problem));
         }
+        Set<String> answering = presence.reports().map(HostReport::node).collect(Collectors.toSet());
+        reported.keySet().forEach(id -> answeringHosts.put(id, answering));
         problems.forEach((key, problem) -> reported.computeIfAbsent(key, _ -> miss(problem, report, now)));
         List<Transition> transitions = reported.values().stream()
                 .filter(problem -> problem.isFiring() != wasFiring(problem.id()))
-                // An outage is told only where it makes an open problem worse.
+                // An outage is only reported separately if it makes an open problem worse.
                 .filter(problem -> !problem.outage() || (problem.isFiring() && wasFiring(problem.key())))
                 .map(problem -> describe(problem, presence, now))
                 .toList();
@@ -126,6 +140,10 @@ public final class ProblemTracker {
         transitions.forEach(
                 transition -> firstTitles.putIfAbsent(transition.problem().key(), transition.title()));
         firstTitles.keySet().removeIf(key -> !wasFiring(key));
+        answeringHosts.keySet().retainAll(problems.keySet());
+        resumedIds.removeIf(id -> !wasFiring(id)
+                || problems.get(id).present()
+                || problems.get(id).goneSince().isPresent());
         return transitions;
     }
 
@@ -153,7 +171,7 @@ public final class ProblemTracker {
             return Stream.of(general);
         }
         Problem outage = observe(finding, cause, /* outage= */ true, presence, now);
-        // The first message tells both.
+        // The first notification covers both.
         boolean startsNow = general.isFiring() && !wasFiring(general.id());
         return Stream.of(general, startsNow ? outage.inStage(Stage.FIRING) : outage);
     }
@@ -176,8 +194,12 @@ public final class ProblemTracker {
         if (stage == Stage.FIRING && !finding.isProblem()) {
             return before.orElseThrow().absent(Optional.empty());
         }
-        Problem problem =
-                new Problem(finding, cause, stage, began, /* present= */ true, Optional.empty(), relapse, outage);
+        boolean continuous = before.filter(_ -> stage == Stage.PENDING || stage == Stage.FIRING)
+                .map(last -> resumedIds.contains(last.id())
+                        || (last.continuous() && last.goneSince().isEmpty()))
+                .orElse(true);
+        Problem problem = new Problem(
+                finding, cause, stage, began, /* present= */ true, Optional.empty(), relapse, continuous, outage);
         if (problem.isFiring()) {
             return problem;
         }
@@ -188,7 +210,7 @@ public final class ProblemTracker {
         return problem.inStage(began.hasReachedAge(delay, now) ? Stage.FIRING : Stage.PENDING);
     }
 
-    /** An effect is told only if it is an error that adds to its cause, or a refusal that needs the operator. */
+    /** An effect is only reported if it is an error that adds to its cause, or a blocked repair. */
     private static boolean isMuted(Problem problem, Presence presence) {
         Finding finding = problem.finding();
         if (!finding.isProblem() || presence.isCutOff()) {
@@ -212,7 +234,9 @@ public final class ProblemTracker {
         return switch (finding.code()) {
             // The one has happened, and the other is of use only before the node returns.
             case VOLUME_SHARED, NODE_RETURN_UNPROTECTED -> Duration.ZERO;
-            // Waiting can't cure these while the hosts are down.
+            // These already allow for Holdfast's own retries, and the Swarm is broken until someone acts.
+            case RECOVERY_FAILED, RECOVERY_INCOMPLETE -> Duration.ZERO;
+            // Waiting cannot fix these while the hosts are down.
             case SWARM_NO_LEADER, REPAIR_BLOCKED ->
                 causeFires && (presence.missesMajority() || presence.missesAllManagers()) ? Duration.ZERO : usual;
             // A service waits for a living host if that was drained, which may come before its maintenance.
@@ -224,8 +248,8 @@ public final class ProblemTracker {
     }
 
     /** Advances a problem that the report lacks. */
-    private static Problem miss(Problem problem, ClusterReport report, Timestamp now) {
-        if (problem.isFiring() && !canMeasure(problem.finding(), report)) {
+    private Problem miss(Problem problem, ClusterReport report, Timestamp now) {
+        if (problem.isFiring() && (!canMeasure(problem.finding(), report) || mayBeHidden(problem, report))) {
             return problem.absent(Optional.empty());
         }
         Problem gone = problem.absent(problem.goneSince().or(() -> Optional.of(now)));
@@ -245,28 +269,62 @@ public final class ProblemTracker {
         };
     }
 
-    /** Returns whether the report would have the finding if it were still true. */
-    private static boolean canMeasure(Finding finding, ClusterReport report) {
+    /**
+     * Returns whether the problem may only have disappeared because a host stopped answering at the same time. Warnings
+     * and comparisons between hosts can depend on any host's report. A host that was already lost does not matter.
+     */
+    private boolean mayBeHidden(Problem problem, ClusterReport report) {
+        Finding finding = problem.finding();
+        boolean dependsOnAllHosts = finding.isError()
+                ? finding.code() == FindingCode.TWO_MASTERS || finding.code() == FindingCode.TWO_LEADERS
+                : finding.code().scope() != FindingCode.Scope.HOST;
+        Set<String> sources = answeringHosts.getOrDefault(problem.id(), Set.of());
+        return dependsOnAllHosts
+                && problem.goneSince().isEmpty()
+                && sources.stream().anyMatch(host -> isSilent(host, report));
+    }
+
+    /** Returns whether the report would contain the finding if it were still true. */
+    static boolean canMeasure(Finding finding, ClusterReport report) {
         Presence presence = report.presence();
-        boolean reporterAnswers = report.agents().stream()
-                .noneMatch(agent -> !agent.isResponding() && finding.host().equals(Optional.of(agent.name())));
-        boolean heard = finding.isError() ? reporterAnswers : !presence.lacksReports();
+        String subject = finding.subject();
+        boolean reporterAnswers =
+                finding.host().filter(host -> isSilent(host, report)).isEmpty();
+        // A recovery stops all tasks, and hides the findings that this causes.
+        boolean swarmIsKnown = !report.isLeaderless() && !report.has(FindingCode.RECOVERY_IN_PROGRESS);
+        // Every manager has the lists of nodes and tasks.
+        boolean listsAreKnown = swarmIsKnown && (reporterAnswers || presence.hasLeader());
+        boolean isStarting = has(FindingCode.SERVICE_STARTING, subject, report);
+        boolean isUnchecked = has(FindingCode.CHECK_PENDING, subject, report)
+                || has(FindingCode.CHECK_PENDING, Finding.SWARM, report);
         return !presence.isCutOff()
                 && switch (finding.code()) {
-                    case HOST_UNREACHABLE, HOST_SLOW, NO_MASTER -> true;
+                    case HOST_UNREACHABLE, HOST_SLOW, NO_MASTER, TWO_MASTERS -> true;
                     case DOCKER_DOWN ->
                         reporterAnswers && (presence.hasLeader() || !report.has(FindingCode.RECOVERY_IN_PROGRESS));
-                    case SWARM_NO_LEADER, REPAIR_BLOCKED -> !report.isLeaderless();
-                    case TWO_MASTERS, TWO_LEADERS -> !presence.lacksReports();
-                    case CONFIGURATION_REJECTED,
-                            CONFIGURATION,
-                            SCRIPT_FORCES_SWARM,
-                            SCRIPT_NOT_RUN,
-                            SCRIPT_USES_KEEPALIVED,
-                            HOOK_FAILED,
-                            ALERTS_FAILING -> heard;
-                    default -> heard && report.areServicesKnown();
+                    case SWARM_NO_LEADER, REPAIR_BLOCKED, RECOVERY_FAILED, TWO_LEADERS -> !report.isLeaderless();
+                    // After an hour, a warning takes over the reminder to restart Docker.
+                    case RECOVERY_INCOMPLETE ->
+                        reporterAnswers && swarmIsKnown && !has(FindingCode.RESTART_PENDING, subject, report);
+                    case SERVICE_DEGRADED, DATA_HOST_UNAVAILABLE -> listsAreKnown && !isStarting;
+                    case NODE_DOWN -> listsAreKnown && !isUnchecked;
+                    case OVERLAY_BROKEN, OVERLAY_PACKETS_LOST, DOCKER_RULES_MISSING ->
+                        reporterAnswers && swarmIsKnown && !isUnchecked;
+                    case RECOVERY_BLOCKED -> reporterAnswers && swarmIsKnown;
+                    default ->
+                        reporterAnswers
+                                && (finding.code().scope() == FindingCode.Scope.HOST || (swarmIsKnown && !isStarting));
                 };
+    }
+
+    private static boolean isSilent(String host, ClusterReport report) {
+        return report.agents().stream()
+                .anyMatch(agent -> !agent.isResponding() && agent.name().equals(host));
+    }
+
+    private static boolean has(FindingCode code, String subject, ClusterReport report) {
+        return report.findings()
+                .anyMatch(finding -> finding.code() == code && finding.subject().equals(subject));
     }
 
     private Transition describe(Problem problem, Presence presence, Timestamp now) {
@@ -274,18 +332,12 @@ public final class ProblemTracker {
         if (problem.isFiring()) {
             return new Transition(problem, finding.title(), /* returned= */ false, now.since(problem.since()));
         }
-        Duration age = now.since(problem.goneSince().orElse(now));
-        if (finding.code() == FindingCode.HOST_UNREACHABLE
-                && presence.reports().anyMatch(host -> host.node().equals(finding.subject()))) {
-            return new Transition(problem, finding.subject() + " is back", /* returned= */ true, age);
-        }
-        if (finding.code() == FindingCode.SWARM_NO_LEADER
-                && finding.subject().equals(Finding.SWARM)
-                && presence.hasLeader()) {
-            return new Transition(problem, "The Swarm has a leader again", /* returned= */ true, age);
-        }
-        // Any other end may also mean that the operator has accepted the fault, or has removed its subject.
+        // Any end but a return may also mean that the operator has accepted the fault, or has removed its subject.
+        Optional<String> returned = Transition.describeReturn(finding, presence);
         return new Transition(
-                problem, firstTitles.getOrDefault(problem.key(), finding.title()), /* returned= */ false, age);
+                problem,
+                returned.orElse(firstTitles.getOrDefault(problem.key(), finding.title())),
+                returned.isPresent(),
+                now.since(problem.goneSince().orElse(now)));
     }
 }

@@ -4,6 +4,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -31,27 +32,21 @@ public record Problems(ClusterReport report, List<Problem> all, List<Transition>
         return Stream.concat(causes, notes).filter(finding -> !finding.remote()).toList();
     }
 
-    /** Returns whether no problem is about to fire, and neither a repair nor the start of services is under way. */
-    public boolean isSettled() {
-        return all.stream().noneMatch(problem -> problem.stage() == Problem.Stage.PENDING)
-                && !report.has(FindingCode.RECOVERY_IN_PROGRESS)
-                && !report.has(FindingCode.SERVICE_STARTING)
-                && !report.has(FindingCode.CHECK_PENDING);
-    }
-
-    /** Returns whether the problems are settled, and none has ended so recently that it may come back. */
+    /** Returns whether nothing is about to change: no problem is pending or ending, and no recovery is running. */
     public boolean isStable() {
-        return isSettled()
-                && all.stream().allMatch(problem -> problem.goneSince().isEmpty());
+        return !report.has(FindingCode.RECOVERY_IN_PROGRESS)
+                && all.stream()
+                        .noneMatch(problem -> problem.stage() == Problem.Stage.PENDING
+                                || problem.goneSince().isPresent());
     }
 
-    public boolean hasErrors() {
-        return firing().stream().map(Problem::finding).anyMatch(Finding::isError);
+    public Optional<Problem> find(String id) {
+        return all.stream().filter(problem -> problem.id().equals(id)).findFirst();
     }
 
-    /** Returns whether it is known that no error is left. */
-    public boolean isAllClear() {
-        return report.measured() && isStable() && !hasErrors();
+    /** Returns whether the report would contain the finding if it were still true. */
+    public boolean canMeasure(Finding finding) {
+        return ProblemTracker.canMeasure(finding, report);
     }
 
     /** Returns the state as if there were no problem with that code. */

@@ -1,8 +1,10 @@
 package dev.holdfast.agent.monitoring.problems;
 
+import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
 import java.util.Optional;
@@ -15,6 +17,19 @@ import java.util.Optional;
  * @param age how long ago it happened; the tracker confirms a change only after a delay
  */
 public record Transition(Problem problem, String title, boolean returned, Duration age) {
+
+    /** Describes the end of a problem if the lost host or leader is seen to be back, and returns empty otherwise. */
+    public static Optional<String> describeReturn(Finding finding, Presence presence) {
+        String subject = finding.subject();
+        if (finding.code() == FindingCode.HOST_UNREACHABLE
+                && presence.reports().anyMatch(host -> host.node().equals(subject))) {
+            return Optional.of(subject + " is reachable again");
+        }
+        if (finding.code() == FindingCode.SWARM_NO_LEADER && subject.equals(Finding.SWARM) && presence.hasLeader()) {
+            return Optional.of("The Swarm has a leader again");
+        }
+        return Optional.empty();
+    }
 
     public boolean isStart() {
         return problem.isFiring();
@@ -31,7 +46,7 @@ public record Transition(Problem problem, String title, boolean returned, Durati
     public String logLine() {
         String text = isStart()
                 ? "Problem: " + title + "." + TextFormat.prefixIfPresent(" ", detail())
-                : "Problem over, " + TextFormat.duration(age) + " ago: " + title + ".";
+                : "Resolved: " + title + " (" + TextFormat.duration(age) + " ago).";
         return Printable.line(HostCommands.adapt(text)) + " ["
                 + problem.finding().code().label() + "]";
     }

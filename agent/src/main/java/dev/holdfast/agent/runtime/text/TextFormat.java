@@ -140,6 +140,11 @@ public final class TextFormat {
         return (time.toMinutes() > 0 ? time.toMinutes() + " min " : "") + time.toSecondsPart() + " s";
     }
 
+    /** Returns a short duration in seconds with one decimal, for example "3.6 s". */
+    public static String preciseSeconds(Duration time) {
+        return String.format(Locale.ROOT, "%.1f s", time.toMillis() / 1e3);
+    }
+
     /** Returns the names as in a sentence, for example "a, b and c". */
     public static String joinWithAnd(List<String> names) {
         if (names.size() < 2) {

@@ -417,7 +417,7 @@ class AlertPolicyTest {
         assertThat(cluster.history("c").events())
                 .filteredOn(event -> event.host().equals("c"))
                 .extracting(Event::kind)
-                .containsExactly(Event.Kind.ADDRESS_MOVED);
+                .containsExactly(Event.Kind.VIP_MOVED);
     }
 
     @Test
@@ -428,7 +428,7 @@ class AlertPolicyTest {
 
         assertThat(cluster.history("a").events())
                 .extracting(Event::kind)
-                .contains(Event.Kind.ADDRESS_MOVED, Event.Kind.QUORUM_LOST);
+                .contains(Event.Kind.VIP_MOVED, Event.Kind.QUORUM_LOST);
     }
 
     private static Fault missingTasks(String service) {

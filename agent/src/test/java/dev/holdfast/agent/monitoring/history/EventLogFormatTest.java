@@ -55,7 +55,7 @@ class EventLogFormatTest {
                     entries,
                     new LocalEvent(
                             phase,
-                            Event.Kind.ADDRESS_MOVED,
+                            Event.Kind.VIP_MOVED,
                             "address/10.0.0.70",
                             Optional.of(Description.of("10.0.0.70", "A title")
                                     .and("A detail.")

@@ -47,7 +47,7 @@ public final class SimulatedHistory {
     public void recordFailover() {
         write(new LocalEvent(
                 LocalEvent.Phase.ONE_OFF,
-                Event.Kind.ADDRESS_MOVED,
+                Event.Kind.VIP_MOVED,
                 "address",
                 Optional.of(Description.of("10.0.0.70", self + " takes over")),
                 Duration.ZERO,
@@ -56,7 +56,7 @@ public final class SimulatedHistory {
     }
 
     public void recordTransitions(Problems problems) {
-        log.write(self, log.timeline().toEvents(self, problems));
+        log.writeProblems(self, problems);
     }
 
     public void recordRepairs(World world) {
@@ -94,7 +94,7 @@ public final class SimulatedHistory {
     }
 
     public void recordDelivery(String receiver, DeliveryReceipt receipt) {
-        write(LocalEvent.delivered(receiver, receipt));
+        log.write(self, LocalEvent.deliveredInParts(receiver, receipt));
     }
 
     private void write(LocalEvent event) {

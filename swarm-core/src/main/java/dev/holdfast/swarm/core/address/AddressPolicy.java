@@ -286,7 +286,7 @@ public final class AddressPolicy {
             return Optional.empty();
         }
         return Optional.of(
-                new Verdict(Fitness.OUTDONE, "a forced recovery has isolated it from the overlay networks", /* handOver= */ true));
+                new Verdict(Fitness.OUTDONE, "it is isolated from the overlay networks", /* handOver= */ true));
     }
 
     /**

@@ -77,6 +77,9 @@ public final class Advice {
             case HOST_SLOW -> "Run top and sudo docker stats on the slow host, and limit the workload that overloads it.";
             case SWARM_NO_LEADER ->
                 "Start the managers that are down, or repair the network between them (TCP port 2377).";
+            case RECOVERY_FAILED -> "Fix the cause of Docker's error, then run " + HEAL_NOW + " on " + host + ".";
+            case RECOVERY_INCOMPLETE ->
+                "Remove the cause so that Holdfast can continue, or run sudo systemctl restart docker on " + host + ".";
             case TWO_LEADERS ->
                 "Do not deploy or change anything yet. Compare the output of sudo docker node ls and sudo docker service ls on both leaders. If both keep leading, choose the side to keep, and rejoin the other side's hosts to it.";
             case NO_FAULT_TOLERANCE ->

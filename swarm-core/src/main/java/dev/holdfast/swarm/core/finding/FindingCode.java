@@ -82,6 +82,10 @@ public enum FindingCode implements LabelledEnum {
     SWARM_NO_LEADER(Severity.ERROR),
     /** A host is forcing a new cluster, or is restarting Docker to complete that recovery. */
     RECOVERY_IN_PROGRESS(Severity.NOTE),
+    /** Docker returned an error when a host tried to force a new cluster, so the Swarm still has no leader. */
+    RECOVERY_FAILED(Severity.ERROR),
+    /** A host has forced a new cluster, but cannot complete the recovery, usually because it cannot restart Docker. */
+    RECOVERY_INCOMPLETE(Severity.ERROR),
     /** Two managers each claim to be the leader of the same Swarm (split-brain). */
     TWO_LEADERS(Severity.ERROR),
     /** A manager across a network partition may force a new cluster, which would discard changes made on this side. */

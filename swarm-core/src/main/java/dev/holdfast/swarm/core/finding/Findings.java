@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.Recovery;
+import dev.holdfast.swarm.core.recovery.RecoveryOutcome;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.World;
@@ -47,10 +48,15 @@ public final class Findings {
                         "The reason: " + Plan.internalError(e).explanation() + "."));
             }
         }
-        round.plans()
-                .forEach((rule, plan) -> checkRefusal(rule, plan, world, host).ifPresent(findings::add));
+        Optional<Finding> stopped = RecoveryOutcome.of(world).flatMap(outcome -> checkRecovery(outcome, host));
+        stopped.ifPresent(findings::add);
+        round.plans().forEach((rule, plan) -> {
+            if (rule != Rules.RECOVER || stopped.isEmpty()) {
+                checkRefusal(rule, plan, world, host).ifPresent(findings::add);
+            }
+        });
 
-        if (Recovery.isHealing(world)) {
+        if (stopped.isEmpty() && Recovery.isHealing(world)) {
 
             findings.add(new Finding(
                     FindingCode.RECOVERY_IN_PROGRESS,
@@ -60,6 +66,30 @@ public final class Findings {
                     List.of()));
         }
         return findings;
+    }
+
+    /** Reports a forced recovery that has failed, or that cannot continue without the operator. */
+    private static Optional<Finding> checkRecovery(RecoveryOutcome outcome, String host) {
+        return switch (outcome) {
+            case RecoveryOutcome.Completed _ -> Optional.empty();
+            case RecoveryOutcome.Failed(String error) ->
+                Optional.of(new Finding(
+                        FindingCode.RECOVERY_FAILED,
+                        host,
+                        "Quorum recovery failed on " + host,
+                        "The Swarm still has no leader, because the attempt to force a new cluster failed: " + error
+                                + ".",
+                        "Fix the cause of this error, then run sudo holdfast heal now on " + host + "."));
+            case RecoveryOutcome.Incomplete(String obstacle) ->
+                Optional.of(new Finding(
+                        FindingCode.RECOVERY_INCOMPLETE,
+                        host,
+                        "Quorum recovery on " + host + " needs your help",
+                        "Holdfast forced a new cluster, but cannot complete the recovery: " + obstacle
+                                + ". Overlay networks may not work until Docker is restarted.",
+                        "Remove the cause so that Holdfast can continue, or run sudo systemctl restart docker on "
+                                + host + "."));
+        };
     }
 
     /** Reports a rule that keeps refusing its repair. */

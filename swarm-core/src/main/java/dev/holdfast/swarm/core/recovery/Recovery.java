@@ -48,7 +48,7 @@ import java.util.stream.Stream;
 public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Force force, ActionHistory steps) {
 
     static final int MAX_ATTEMPTS = 3;
-    private static final Set<Action> STEP_ACTIONS =
+    static final Set<Action> STEP_ACTIONS =
             Set.of(Action.DRAIN, Action.SNAPSHOT, Action.RESTART_DOCKER, Action.ACTIVATE);
 
     /** The steps of a recovery, in their normal order. */

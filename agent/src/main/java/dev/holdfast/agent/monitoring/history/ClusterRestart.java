@@ -1,0 +1,74 @@
+package dev.holdfast.agent.monitoring.history;
+
+import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.Presence;
+import dev.holdfast.agent.runtime.text.TextFormat;
+import java.time.Duration;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Detects from the event log that all hosts were down at the same time, typically in a power failure. No agent was left
+ * to see that as a problem, so it is announced afterwards.
+ */
+final class ClusterRestart {
+    /** How long to wait for the remaining hosts, and how far apart the starts may be unless the hosts have booted. */
+    private static final Duration START_WINDOW = Duration.ofMinutes(2);
+
+    /** An older restart is ignored, because its event may have been evicted from the log. */
+    private static final Duration MAX_AGE = Duration.ofMinutes(30);
+
+    private ClusterRestart() {}
+
+    /**
+     * Returns the event to record, or empty if there was no such restart or it has already been recorded.
+     *
+     * @param uncleanStarts by host, the latest start of an agent whose previous run recorded no stop
+     * @param now the current time on the logical clock
+     */
+    static Optional<LocalEvent> detect(
+            List<LogEntry> entries, Map<String, LogEntry> uncleanStarts, Presence presence, long now) {
+        List<String> hosts = presence.reports().map(HostReport::node).sorted().toList();
+        if (hosts.isEmpty() || presence.isMinority() || !uncleanStarts.keySet().containsAll(hosts)) {
+            return Optional.empty();
+        }
+        List<LogEntry> starts = hosts.stream().map(uncleanStarts::get).toList();
+        LongSummaryStatistics times =
+                starts.stream().mapToLong(LogEntry::logicalTime).summaryStatistics();
+        boolean booted = starts.stream().allMatch(start -> start.event().phase() == LocalEvent.Phase.BOOT);
+        boolean together = booted || times.getMax() - times.getMin() < START_WINDOW.toMillis();
+        boolean everyHost = !presence.lacksReports();
+        long age = now - times.getMax();
+        if (!together || age > MAX_AGE.toMillis() || (!everyHost && age < START_WINDOW.toMillis())) {
+            return Optional.empty();
+        }
+        boolean isRuledOut = entries.stream()
+                .filter(entry -> entry.logicalTime() > times.getMin())
+                .anyMatch(entry ->
+                        entry.event().kind() == Event.Kind.CLUSTER_RESTART || isFromEarlierRun(entry, uncleanStarts));
+        if (isRuledOut) {
+            return Optional.empty();
+        }
+        String names = TextFormat.joinWithAnd(hosts);
+        String title = booted
+                ? (everyHost ? "All hosts" : names) + " restarted"
+                : "Holdfast restarted on " + (everyHost ? "all hosts" : names);
+        Description text = Description.of("cluster", title + " after an unclean shutdown")
+                .and("The usual cause is a power failure. No agent could report the outage, so its duration is unknown.")
+                .and("Run holdfast status, and check the logs of your stateful services.");
+        return Optional.of(new LocalEvent(
+                LocalEvent.Phase.ONE_OFF,
+                Event.Kind.CLUSTER_RESTART,
+                "restart/" + times.getMin(),
+                text,
+                Duration.ofMillis(Math.max(0, age))));
+    }
+
+    /** Such an entry, written after the first host had started again, shows that one agent was running all along. */
+    private static boolean isFromEarlierRun(LogEntry entry, Map<String, LogEntry> uncleanStarts) {
+        LogEntry start = uncleanStarts.get(entry.host());
+        return start == null || (entry.logicalTime() < start.logicalTime() && !entry.runId().equals(start.runId()));
+    }
+}

@@ -1,0 +1,106 @@
+package dev.holdfast.swarm.core.recovery;
+
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.Outcomes;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Describes how this host's latest forced recovery has ended, for the findings and the history. No rule depends on it.
+ * Like the {@link Recovery} itself, it is derived from the journal and from Docker's state, so it is also known after
+ * a restart of the agent.
+ */
+public sealed interface RecoveryOutcome {
+
+    /** How long a step must keep failing to be reported. Steps often fail briefly while Docker elects a leader. */
+    Duration RETRY_TIME = Duration.ofSeconds(10);
+
+    /**
+     * The Swarm has a leader, and no step is left to do now.
+     *
+     * @param restartDeferred whether Docker has not been restarted, because that would have cost the quorum again
+     */
+    record Completed(Timestamp at, boolean restartDeferred) implements RecoveryOutcome {}
+
+    /** Docker did not force a new cluster, and the Swarm still has no leader. */
+    record Failed(String error) implements RecoveryOutcome {}
+
+    /** Docker has forced a new cluster, but a later step keeps failing or is left to the operator. */
+    record Incomplete(String obstacle) implements RecoveryOutcome {}
+
+    /** Returns the outcome, or empty if there was no recent recovery, or if it is still under way. */
+    static Optional<RecoveryOutcome> of(World world) {
+        if (world.history().running().stream().anyMatch(entry -> entry.action() == Action.FORCE)) {
+            return Optional.empty();
+        }
+        Optional<Recovery> recovery = Recovery.of(world);
+        if (recovery.isPresent()) {
+            return findObstacle(recovery.get(), world)
+                    .<RecoveryOutcome>map(Incomplete::new)
+                    .or(() -> findCompletion(recovery.get(), world));
+        }
+        if (world.hasLeader()) {
+            return Optional.<RecoveryOutcome>of(new Incomplete(Reason.RESULT_UNKNOWN.text()))
+                    .filter(_ -> Recovery.isInDoubt(world));
+        }
+        return world.history()
+                .lastExecuted(Action.FORCE)
+                .filter(force -> force.failed() && force.endedAt().isYoungerThan(Outcomes.MAX_AGE, world.now()))
+                // A leader since then means that the current loss of the quorum is a new one.
+                .filter(force -> world.docker().leaderSeenAt().isBefore(force.endedAt()))
+                .map(force -> new Failed(force.message()));
+    }
+
+    private static Optional<String> findObstacle(Recovery recovery, World world) {
+        Recovery.Phase phase = recovery.phase();
+        if (phase == Recovery.Phase.ACTIVATE || phase == Recovery.Phase.DONE) {
+            boolean restartIsDue =
+                    knowsDaemon(world) && (world.hasLeader() || recovery.isStuck()) && recovery.needsRestart();
+            if (restartIsDue) {
+                return recovery.findRestartBlocker().map(Plan::explanation);
+            }
+        }
+        return phase == Recovery.Phase.DONE ? Optional.empty() : findFailingStep(recovery, world);
+    }
+
+    private static Optional<String> findFailingStep(Recovery recovery, World world) {
+        List<ActionHistory.Entry> failures = recovery.steps().entries().reversed().stream()
+                .filter(step -> step.wasExecuted() && Recovery.STEP_ACTIONS.contains(step.action()))
+                .takeWhile(ActionHistory.Entry::failed)
+                .toList();
+        if (failures.isEmpty() || failures.getLast().endedAt().isYoungerThan(RETRY_TIME, world.now())) {
+            return Optional.empty();
+        }
+        ActionHistory.Entry latest = failures.getFirst();
+        return Optional.of("the " + latest.action().label() + " step failed: " + latest.message());
+    }
+
+    private static Optional<RecoveryOutcome> findCompletion(Recovery recovery, World world) {
+        if (!world.hasLeader()
+                || !knowsDaemon(world)
+                || Recovery.isInProgress(world)
+                || recovery.isDrained()
+                || recovery.willRestartSoon()) {
+            return Optional.empty();
+        }
+        // The last step makes this node active again, unless the node did not have to be drained.
+        Timestamp end = recovery.steps().executed(Action.ACTIVATE).stream()
+                .filter(step -> step.succeeded() && step.operation().nodeIds().stream().anyMatch(world::isOwnNode))
+                .map(ActionHistory.Entry::endedAt)
+                .findFirst()
+                .orElse(world.now());
+        return Optional.of(new Completed(end, recovery.needsRestart()));
+    }
+
+    /** Whether Docker has already restarted is only known once the daemon has been inspected. */
+    private static boolean knowsDaemon(World world) {
+        return world.successfulResult(new Query.InspectDaemon()).isPresent();
+    }
+}
