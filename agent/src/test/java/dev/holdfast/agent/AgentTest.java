@@ -420,8 +420,8 @@ class AgentTest {
         outputOf("maintenance off");
 
         assertThat(outputOf("history"))
-                .containsOnlyOnce("Maintenance begins on")
-                .containsOnlyOnce("Maintenance ends on");
+                .containsOnlyOnce("entered maintenance mode")
+                .containsOnlyOnce("left maintenance mode");
     }
 
     @Test

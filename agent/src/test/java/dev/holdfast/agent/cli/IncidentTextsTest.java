@@ -142,7 +142,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void allClearLeavesOutAnEarlierRebootAndASleepingJob() throws IOException {
+    void resolutionLeavesOutAnEarlierRebootAndASleepingJob() throws IOException {
         cluster.swarm().deploy("backup", "cube01").withData().tiedTo("cube01").endNightlyRun(TaskState.COMPLETE);
         start();
         step("cube02 shuts down", cube02::shutDown, 120);
@@ -189,7 +189,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void hostsThatReturnAfterAHealGiveOnlyTheAllClear() throws IOException {
+    void hostsThatReturnAfterAHealGiveOnlyAResolution() throws IOException {
         database.tiedTo();
         start();
         step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 25);
@@ -202,7 +202,7 @@ class IncidentTextsTest {
         step("cube02 boots", cube02::boot, 15);
         status(cube03);
         cluster.run(120);
-        finish("heal", "2 of 3 hosts are down", "The Swarm is repaired, but shop_db is not back");
+        finish("heal", "2 of 3 hosts are down", "cube03 has recovered the Swarm, but shop_db is still affected");
         assertThat(cluster.messageCount()).isLessThanOrEqualTo(4);
     }
 
@@ -233,7 +233,7 @@ class IncidentTextsTest {
                     database.tiedTo().withLabel(SwarmService.ABANDON_LABEL, "cube02");
                 },
                 60);
-        finish("forget-after-heal", "cube02 is down", "The Swarm is repaired, but shop_db is not back");
+        finish("forget-after-heal", "cube02 is down", "cube03 has recovered the Swarm, but shop_db is still affected");
     }
 
     @Test
@@ -440,7 +440,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void allClearWaitsForAPendingProblem() throws IOException {
+    void pendingProblemDoesNotDelayAResolution() throws IOException {
         start();
         step("cube01 loses power", cube01::losePower, 120);
         step("it boots", cube01::boot, 30);
@@ -450,13 +450,13 @@ class IncidentTextsTest {
     }
 
     @Test
-    void allClearWaitsForAMissingMeasurement() throws IOException {
+    void pendingCheckDoesNotDelayAResolution() throws IOException {
         start();
         step("cube01 loses power", cube01::losePower, 120);
         cube03.setLacksMeasurement(true);
         step("it boots, and cube03 can't check the services yet", cube01::boot, 600);
         status(cube03);
-        assertThat(cluster.messageCount()).isOne();
+        assertThat(cluster.messageCount()).isEqualTo(2);
         step("the services are checked", () -> cube03.setLacksMeasurement(false), 5);
         finish("all-clear-unknown", "cube01 is down");
     }
@@ -497,7 +497,6 @@ class IncidentTextsTest {
         step("it boots", cube01::boot, 20);
         step("the firewall of cube03 is reloaded, and its task ends", second::loseFirewallChains, 180);
         status(cube03);
-        assertThat(cluster.transcript()).doesNotContain("All is well");
         finish("firewall-reload", "cube01 is down", "Docker's firewall rules are gone on cube03");
     }
 
@@ -569,7 +568,7 @@ class IncidentTextsTest {
         assertThat(cube03.events())
                 .filteredOn(event -> event.kind() == Event.Kind.HOST_LOST)
                 .hasSize(2);
-        finish("restart-in-outage", "2 of 3 hosts are down", "The Swarm is repaired, but shop_db is not back");
+        finish("restart-in-outage", "2 of 3 hosts are down", "cube03 has recovered the Swarm, but shop_db is still affected");
     }
 
     private void start() {

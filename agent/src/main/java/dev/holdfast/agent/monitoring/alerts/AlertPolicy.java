@@ -135,10 +135,7 @@ final class AlertPolicy {
                 unsent.stream().anyMatch(problem -> isStoppedRecovery(problem.finding().code()));
         Duration wait = awaitsHealer(presence) && !recoveryStopped ? DECISION_WAIT : GROUP_WAIT;
         if (urgentSince.filter(since -> since.hasReachedAge(wait, now)).isPresent()) {
-            // A warning that has nothing to do with the errors gets a notification of its own.
-            List<Problem> errors = unsent.stream()
-                    .filter(problem -> problem.cause().isError())
-                    .toList();
+            List<Problem> errors = causedByErrors(unsent);
             return Optional.of(errors.isEmpty() ? composer.notice() : composer.problem(errors));
         }
         List<Alert> over = gone.stream()
@@ -164,7 +161,8 @@ final class AlertPolicy {
                 .filter(problem -> !(hasRecovered && groupOf(problem).equals(HOST_GROUP)))
                 .toList();
         if (!due.isEmpty()) {
-            return Optional.of(composer.problem(due));
+            List<Problem> errors = causedByErrors(due);
+            return Optional.of(composer.problem(errors.isEmpty() ? due : errors));
         }
         // The notification about a recovery also says what it has resolved.
         boolean awaitsRecovery = hasRecovered || problems.report().has(FindingCode.RECOVERY_IN_PROGRESS);
@@ -182,6 +180,11 @@ final class AlertPolicy {
                 ? Optional.empty()
                 : Optional.of(
                         new Draft(Optional.empty(), new DeliveryReceipt(history.expiring(), List.of(), List.of())));
+    }
+
+    /** A critical notification leaves out unrelated warnings, which get a notification of their own. */
+    private static List<Problem> causedByErrors(List<Problem> problems) {
+        return problems.stream().filter(problem -> problem.cause().isError()).toList();
     }
 
     /** Returns the problems that fire, but have no open alert yet. */

@@ -135,7 +135,7 @@ final class AlertSender {
             if (status >= 200 && status < 300) {
                 return Optional.empty();
             }
-            String text = status < 0 ? "the answer is not HTTP" : "the receiver answers with status " + status;
+            String text = status < 0 ? "the response is not HTTP" : "the receiver responded with status " + status;
             return Optional.of(new DeliveryFailure(Reason.HTTP_STATUS, text));
         } finally {
             http.disconnect();

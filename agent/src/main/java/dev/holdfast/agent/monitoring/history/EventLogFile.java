@@ -95,7 +95,7 @@ final class EventLogFile {
 
     private void onFailure(IOException e) {
         if (!failing) {
-            LOG.warn("The history is not kept in {}: {}", folder.pathOf(NAME), StateFolder.describeError(e));
+            LOG.warn("Cannot save the history to {}: {}", folder.pathOf(NAME), StateFolder.describeError(e));
         }
         failing = true;
     }

@@ -80,7 +80,7 @@ final class EventLogReplicator {
     PeerReply handleSync(PeerRequest.Notes request) {
         Optional<SyncMessage> message = decode(request.events());
         if (message.isEmpty()) {
-            return new PeerReply.Refused(PeerRefusal.MALFORMED.label(), "the notes can't be read");
+            return new PeerReply.Refused(PeerRefusal.MALFORMED.label(), "the history entries cannot be parsed");
         }
         SyncMessage reply = log.handleSync(message.get());
         return new PeerReply.Notes(encode(reply));

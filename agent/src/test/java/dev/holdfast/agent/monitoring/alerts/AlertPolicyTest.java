@@ -15,6 +15,7 @@ import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <ul>
  * <li>A lost host is reported after about 15 s, an error after 45 s, and a warning after 2 min.
  * <li>For 2 min after a host was lost or returned, most errors also need 2 min.
- * <li>A problem is resolved once it has been absent for 30 s, and the all-clear follows 30 s later.
+ * <li>A problem is resolved once it has been absent for 30 s, and its alert is resolved 30 s later.
  * </ul>
  */
 class AlertPolicyTest {
@@ -112,7 +113,7 @@ class AlertPolicyTest {
     @Test
     void reportsLossRepairAndResolutionOfQuorum() {
         cluster.run(40, poweredOff("a", "b"), NO_LEADER);
-        cluster.history("c").recordForce();
+        cluster.history("c").recordRecovery();
         // The forced new cluster restarts Docker on c. Neither that nor the nodes that are down may cause a message.
         cluster.run(30, poweredOff("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
         cluster.run(300, poweredOff("a", "b"), nodeDown("a"), nodeDown("b"));
@@ -122,20 +123,20 @@ class AlertPolicyTest {
 
         recoverAndAssertMessages(
                 errorFrom("c", "2 of 3 hosts are down"),
-                warningFrom("c", "c has repaired the Swarm"),
+                warningFrom("c", "c has recovered the Swarm"),
                 resolvedFrom("a"));
     }
 
     @Test
     void reportsRepairThatBeganBeforeTheFirstMessage() {
         cluster.run(5, poweredOff("a", "b"), NO_LEADER);
-        cluster.history("c").recordForce();
+        cluster.history("c").recordRecovery();
         cluster.run(90, poweredOff("a", "b"), problem(FindingCode.RECOVERY_IN_PROGRESS, "c"));
         cluster.run(300, poweredOff("a", "b"), nodeDown("a"), nodeDown("b"));
 
         recoverAndAssertMessages(
                 errorFrom("c", "2 of 3 hosts are down"),
-                warningFrom("c", "c has repaired the Swarm"),
+                warningFrom("c", "c has recovered the Swarm"),
                 resolvedFrom("a"));
     }
 
@@ -149,13 +150,17 @@ class AlertPolicyTest {
     }
 
     @Test
-    void saysNothingOfAPartialRecoveryButReportsARelapse() {
+    void resolvesAPartialRecoveryAndReportsARelapse() {
         cluster.run(ENOUGH_FOR_ERROR, poweredOff("a", "b"));
         cluster.run(300, poweredOff("b"));
         cluster.run(ENOUGH_FOR_ERROR, poweredOff("a", "b"));
 
         recoverAndAssertMessages(
-                errorFrom("c", "2 of 3 hosts are down"), errorFrom("c", "2 of 3 hosts are down"), resolvedFrom("a"));
+                errorFrom("c", "2 of 3 hosts are down"),
+                resolvedFrom("a"),
+                errorFrom("c", "2 of 3 hosts are down"),
+                resolvedFrom("a"),
+                resolvedFrom("a"));
     }
 
     @Test
@@ -235,16 +240,16 @@ class AlertPolicyTest {
     }
 
     @Test
-    void tellsUndeliveredRepairInTheAllClear() {
+    void reportsUndeliveredRecoveryInTheResolution() {
         Fault noReceiver = cutOffFromReceiver("a", "b", "c");
         cluster.run(40, poweredOff("a", "b"), NO_LEADER, noReceiver);
-        cluster.history("c").recordForce();
+        cluster.history("c").recordRecovery();
         cluster.run(60, poweredOff("a", "b"), noReceiver);
         cluster.run(300, noReceiver);
 
         assertThat(cluster.recover()).singleElement().satisfies(message -> {
-            assertThat(message.title()).isEqualTo("All is well again");
-            assertThat(message.text()).startsWith("c had to force a new cluster, which restarted its tasks. ");
+            assertThat(message.title()).isEqualTo("Resolved: a, b and c are reachable again");
+            assertThat(message.text()).startsWith("c recovered the Swarm.\n");
         });
     }
 
@@ -281,7 +286,10 @@ class AlertPolicyTest {
         cluster.run(ENOUGH_FOR_ANY_ALERT, poweredOff("c"));
 
         recoverAndAssertMessages(
-                errorFrom("a", "c is down"), errorFrom("b", "2 of 3 hosts are down"), resolvedFrom("a"));
+                errorFrom("a", "c is down"),
+                errorFrom("b", "2 of 3 hosts are down"),
+                resolvedFrom("a"),
+                resolvedFrom("a"));
     }
 
     @Test
@@ -338,8 +346,8 @@ class AlertPolicyTest {
         assertThat(cluster.recover())
                 .extracting(AlertMessage::text)
                 .containsExactly(
-                        "b gets no answer from a. 10.0.0.70 moved in 4 s.\nTo do: Switch on a, or check the cable and that Holdfast runs there.",
-                        "a is back after 10 min 5 s.\nThere is nothing to do.");
+                        "b cannot reach a. 10.0.0.70 failed over to b in 3.6 s.\nAction: Switch on a, or check the cable and that Holdfast runs there.",
+                        "a is reachable again after 10 min 5 s.");
     }
 
     @Test
@@ -349,9 +357,9 @@ class AlertPolicyTest {
         cluster.run(180, NO_MASTER_ERROR);
         cluster.run(ENOUGH_FOR_ERROR, NO_MASTER_ERROR, poweredOff("c"));
 
-        assertThat(cluster.recover().get(1).text())
+        assertThat(cluster.recover().get(2).text())
                 .isEqualTo(
-                        "a gets no answer from c.\nTo do: Switch on c, or check the cable and that Holdfast runs there.");
+                        "a cannot reach c.\nAction: Switch on c, or check the cable and that Holdfast runs there.");
     }
 
     @Test
@@ -359,7 +367,7 @@ class AlertPolicyTest {
         cluster.history("c").recordFailover();
         cluster.run(60, unplugged("c"));
 
-        assertThat(cluster.recover().getLast().text()).isEqualTo("c is back after 1 min 5 s.\nThere is nothing to do.");
+        assertThat(cluster.recover().getLast().text()).isEqualTo("c is reachable again after 1 min 5 s.");
     }
 
     @Test
@@ -367,7 +375,7 @@ class AlertPolicyTest {
         cluster.run(70, unplugged("a", "b", "c"));
 
         assertThat(cluster.recover().getLast().text())
-                .contains("a is back after 1 min 15 s.", "b is back after 1 min 15 s.", "c is back after 1 min 15 s.");
+                .contains("a is reachable again after 1 min 15 s.", "b is reachable again after 1 min 15 s.", "c is reachable again after 1 min 15 s.");
     }
 
     @ParameterizedTest(name = "services stay down for {0} s")
@@ -377,7 +385,7 @@ class AlertPolicyTest {
         Fault job = missingTasks("job");
         Fault dbWaits = waitsForDataNode("db");
         cluster.run(40, poweredOff("a", "b"), NO_LEADER);
-        cluster.history("c").recordForce();
+        cluster.history("c").recordRecovery();
         cluster.run(30, poweredOff("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
         // After the repair, three services lack tasks. Only web comes back.
         cluster.run(10, poweredOff("a", "b"), db, job, missingTasks("web"));
@@ -391,21 +399,85 @@ class AlertPolicyTest {
                 .extracting(AlertMessage::title)
                 .containsExactly(
                         "2 of 3 hosts are down",
-                        "The Swarm is repaired, but db, job are not back",
-                        "All is well again");
+                        "c has recovered the Swarm, but db and job are still affected",
+                        "Resolved: a and b are reachable again");
         assertThat(messages.get(1).text()).contains("data-host-unavailable", "service-degraded");
     }
 
     @Test
-    void doesNotReportRepairIfForceLeftNoLeader() {
-        cluster.run(40, poweredOff("a", "b"), NO_LEADER);
-        cluster.history("c").recordForce();
-        cluster.run(300, poweredOff("a", "b"), NO_LEADER, waitsForDataNode("db"));
+    void resolvesIncidentsDespiteAHostThatStaysDown() {
+        cluster.run(300, poweredOff("c"));
+        cluster.run(300, poweredOff("c"), missingTasks("web"));
+        cluster.run(300, poweredOff("c"), UNPINNED_DATA_WARNING);
+        cluster.run(300, poweredOff("c"));
 
-        assertThat(cluster.recover())
+        assertThat(cluster.messages())
+                .flatExtracting(AlertMessage::resolved)
+                .containsExactly("service-degraded/web", "service-not-pinned/db");
+    }
+
+    @Test
+    void resolvesAnIncidentDespiteAFlappingService() {
+        for (int round = 0; round < 10; round++) {
+            cluster.run(150, round == 3 ? new Fault[] {missingTasks("web"), NO_MASTER_ERROR} : new Fault[] {missingTasks("web")});
+            cluster.run(45);
+        }
+
+        assertThat(cluster.messages())
                 .extracting(AlertMessage::title)
-                .contains("swarm-no-leader")
-                .noneMatch(title -> title.contains("is repaired"));
+                .containsExactly("service-degraded", "no-master", "Resolved: no-master");
+    }
+
+    @Test
+    void resolvesAnIncidentWhileAnotherServiceStartsForever() {
+        Fault starting = problem(FindingCode.SERVICE_STARTING, "other");
+        cluster.run(ENOUGH_FOR_ERROR, starting, missingTasks("web"));
+        cluster.run(70, starting);
+
+        assertThat(cluster.messages().getLast().resolved()).containsExactly("service-degraded/web");
+    }
+
+    @Test
+    void resolvesAnAlertWhoseSenderNeverReturns() {
+        cluster.run(ENOUGH_FOR_ERROR, problemOn("b", FindingCode.DOCKER_DOWN, "b"));
+        // The remaining hosts restart too, so that only the receipts remember the alert.
+        cluster.run(ENOUGH_FOR_ANY_ALERT, poweredOff("a", "b", "c"));
+        cluster.run(ENOUGH_FOR_ANY_ALERT, poweredOff("a"));
+
+        assertThat(cluster.messages()).flatExtracting(AlertMessage::resolved).containsExactly("docker-down/b");
+    }
+
+    @Test
+    void resolvesTheAlertsFromBothSidesOfAPartition() {
+        cluster.run(200, cutOffFromPeers("a"), problemOn("a", FindingCode.DOCKER_DOWN, "a"));
+        List<AlertMessage> messages = cluster.recover();
+
+        assertThat(messages)
+                .flatExtracting(AlertMessage::resolved)
+                .containsExactlyInAnyOrder(
+                        "host-unreachable/a", "host-unreachable/b", "host-unreachable/c", "docker-down/a");
+    }
+
+    @Test
+    void reportsAndResolvesManyProblemsInOneNotificationEach() {
+        Fault[] faults = IntStream.range(0, 40)
+                .mapToObj(number -> missingTasks("service" + number))
+                .toArray(Fault[]::new);
+        cluster.run(ENOUGH_FOR_ERROR, faults);
+
+        recoverAndAssertMessages(errorFrom("a", "service-degraded"), resolvedFrom("a"));
+        assertThat(cluster.messages().getLast().resolved()).hasSize(faults.length);
+    }
+
+    @Test
+    void doesNotRepeatAnAlertWhoseReceiptWouldBeEvicted() {
+        cluster.run(ENOUGH_FOR_ERROR, NO_MASTER_ERROR);
+        for (int round = 0; round < 8; round++) {
+            IntStream.range(0, 50).forEach(_ -> cluster.history("a").recordMaintenance(false));
+            cluster.run(10, NO_MASTER_ERROR);
+        }
+
+        recoverAndAssertMessages(errorFrom("a", "no-master"), resolvedFrom("a"));
     }
 
     @Test

@@ -91,7 +91,7 @@ class AlertsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            JSON  | {"kind":"resolved","level":"ok","title":"Well","text":"<!here> é?","problems":[],"at":"1970-01-01T00:00:00Z","host":"a"}
+            JSON  | {"kind":"resolved","level":"ok","title":"Well","text":"<!here> é?","problems":[],"firing":[],"resolved":[],"at":"1970-01-01T00:00:00Z","host":"a"}
             SLACK | {"text":"Holdfast: Well\\n&lt;!here&gt; é?"}
             NTFY  | <!here> é?
             """)
@@ -109,7 +109,7 @@ class AlertsTest {
     void reportsHttpErrorWithoutRetryingOrRevealingTheUrl(int status) throws InterruptedException {
         responseCodes.add(status);
         assertThat(AlertSender.send(webhook(Format.JSON), message("x"), TIMEOUT).orElseThrow())
-                .hasToString("the receiver answers with status " + status + " [http-status]");
+                .hasToString("the receiver responded with status " + status + " [http-status]");
         assertThat(requests).hasSize(1);
     }
 

@@ -21,6 +21,7 @@ class ChangeNoticesTest {
         assertThat(ChangeNotices.noticesByKey(change).values())
                 .map(Description::text)
                 .containsExactly(
-                        "The healing policy is now observe. That was set on b. If that was not you, change the token.");
+                        "The self-healing policy is now observe. The change was made on b."
+                                + " If you did not expect this, rotate the cluster token.");
     }
 }

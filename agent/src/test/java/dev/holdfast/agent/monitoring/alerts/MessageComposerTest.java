@@ -4,14 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.history.SimulatedHistory;
-import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.problems.ProblemTracker;
+import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -38,8 +37,8 @@ class MessageComposerTest {
     }
 
     static Stream<Arguments> plans() {
-        String lost = "c gets no answer from a and b.\nThe Swarm has no leader. Nothing moves.";
-        String switchOn = "\nTo do: Switch on a and b, or check the cable and that Holdfast runs there.";
+        String lost = "c cannot reach a and b.\nThe Swarm has no leader. Nothing moves.";
+        String switchOn = "\nAction: Switch on a and b, or check the cable and that Holdfast runs there.";
         String manual = lost + policyIsManual("c") + switchOn + healNowOn("c");
         return Stream.of(
                 Arguments.of("guarded", "wait", "hold", lost + switchOn),
@@ -53,7 +52,7 @@ class MessageComposerTest {
                         "data-at-risk",
                         lost + policyIsManual("c") + "\nc does not repair the Swarm. The reason: why." + switchOn
                                 + healNowOn("c")
-                                + "\nTo do: Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run sudo holdfast heal now   # on c"),
+                                + "\nAction: Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "guarded",
                         "wait",
@@ -61,19 +60,19 @@ class MessageComposerTest {
                         lost
                                 + " Holdfast waits up to 20 s more for the other managers, and then repairs the Swarm."
                                 + switchOn
-                                + "\nTo do: If clients are getting errors and the missing managers are really down, skip the wait with sudo holdfast heal now   # on c"),
+                                + "\nAction: If clients are getting errors and the missing managers are really down, skip the wait with sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "observe",
                         "wait",
                         "hold",
                         lost + " Holdfast will not repair it, because the policy is observe." + switchOn
-                                + "\nTo do: Enable automatic recovery with sudo holdfast set policy guarded, or recover once with sudo holdfast heal now   # on c"),
+                                + "\nAction: Enable automatic recovery with sudo holdfast set policy guarded, or recover once with sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "guarded",
                         "refuse",
                         "data-at-risk",
                         lost + "\nc does not repair the Swarm. The reason: why." + switchOn
-                                + "\nTo do: Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run sudo holdfast heal now   # on c"));
+                                + "\nAction: Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run sudo holdfast heal now   # on c"));
     }
 
     @ParameterizedTest
@@ -109,9 +108,9 @@ class MessageComposerTest {
 
         assertThat(message.level()).isEqualTo(Event.Level.ERROR);
         assertThat(message.text())
-                .isEqualTo("c gets no answer from a and b.\nThe Swarm has no leader. Nothing moves."
+                .isEqualTo("c cannot reach a and b.\nThe Swarm has no leader. Nothing moves."
                         + (manualHost == null ? "" : policyIsManual(manualHost))
-                        + "\nTo do: Switch on a and b, or check the cable and that Holdfast runs there."
+                        + "\nAction: Switch on a and b, or check the cable and that Holdfast runs there."
                         + (manualHost == null ? "" : healNowOn("e")));
     }
 
@@ -121,7 +120,7 @@ class MessageComposerTest {
     }
 
     private static String healNowOn(String host) {
-        return "\nTo do: If the missing managers are really down, and not just cut off by a network partition,"
+        return "\nAction: If the missing managers are really down, and not just cut off by a network partition,"
                 + " run sudo holdfast heal now   # on " + host;
     }
 
@@ -135,18 +134,18 @@ class MessageComposerTest {
                   {"address": "a", "node": "a"}]}""");
 
         assertThat(message.text()).isEqualTo("""
-                c gets no answer from a.
-                To do: Bring a host back into service: sudo holdfast maintenance off
-                To do: Switch on a, or check the cable and that Holdfast runs there.""");
+                c cannot reach a.
+                Action: Bring a host back into service: sudo holdfast maintenance off
+                Action: Switch on a, or check the cable and that Holdfast runs there.""");
     }
 
     private AlertMessage compose(String clusterJson) {
         ClusterReport report = Reports.cluster(Reports.parse(clusterJson), NOW.wall());
         ProblemTracker tracker = new ProblemTracker();
         tracker.update(report, NOW);
-        List<Problem> firing =
-                tracker.update(report, NOW.plus(Duration.ofMinutes(2))).firing();
-        var composer = new MessageComposer(report, history.alertHistory("alerts.url"), firing, NOW.wall());
-        return firing.isEmpty() ? composer.notice() : composer.problem(firing);
+        Problems problems = tracker.update(report, NOW.plus(Duration.ofMinutes(2)));
+        var composer = new MessageComposer(problems, history.alertHistory("alerts.url"), NOW.wall());
+        AlertPolicy.Draft draft = problems.firing().isEmpty() ? composer.notice() : composer.problem(problems.firing());
+        return draft.message().orElseThrow();
     }
 }

@@ -159,7 +159,7 @@ public final class ScriptedCluster {
 
     private void deliver(AlertMessage message) {
         boolean urgent = message.level() == Event.Level.ERROR;
-        write((urgent ? "URGENT MESSAGE: " : "MESSAGE: ") + message.title(), message.text());
+        write((urgent ? "CRITICAL: " : "NOTIFICATION: ") + message.title(), message.text());
         messages.add(message);
         if (urgent) {
             urgentTitles.add(message.title());

@@ -120,6 +120,10 @@ final class SimulatedCluster {
         return messages;
     }
 
+    List<AlertMessage> messages() {
+        return messages;
+    }
+
     private void tick(String host) {
         if (isIn(host, HostState.POWERED_OFF)) {
             policies.remove(host);

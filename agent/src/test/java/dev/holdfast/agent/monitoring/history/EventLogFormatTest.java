@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -65,9 +64,10 @@ class EventLogFormatTest {
                             Optional.empty()));
         }
         var receipt = new DeliveryReceipt(
-                Set.of(DeliveryReceipt.id("host-unreachable/cube02")),
-                Set.of(DeliveryReceipt.id("force/1")),
-                /* hasErrors= */ true);
+                List.of(new DeliveryReceipt.Alert(
+                        "host-unreachable/cube02", "cube02 is down", "host-unreachable", Optional.empty(), "cube01")),
+                List.of("service-degraded/web"),
+                List.of(DeliveryReceipt.id("force/1")));
         append(entries, LocalEvent.delivered("alerts.url", receipt));
         return entries;
     }

@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -135,7 +134,7 @@ class EventLogTest {
         clockErrors.clear();
         skewed.write("skewed", List.of());
         sync(skewed, a);
-        assertThat(texts(a.timeline())).isEqualTo("down.; Over after 20 s: down.");
+        assertThat(texts(a.timeline())).isEqualTo("down.; Resolved after 20 s: down.");
         assertThat(a.timeline().events().getFirst().at()).isEqualTo(NOON);
         assertThat(skewed.write("skewed", List.of()))
                 .as("the step is recorded only once")
@@ -241,18 +240,19 @@ class EventLogTest {
     void recordsAndReplicatesAfterReceiptsFromTheFarFuture(long time) {
         EventLog victim = newLog("a");
         EventLog other = newLog("b");
-        LocalEvent forged = LocalEvent.delivered("alerts.url", DeliveryReceipt.INITIAL);
+        LocalEvent forged = LocalEvent.delivered("alerts.url", new DeliveryReceipt(List.of(), List.of(), List.of()));
         for (int i = 0; i < EventLog.MAX_ENTRIES; i++) {
             LogEntry entry = new LogEntry("ghost" + i % 4, "forged", time + i, NOON, Duration.ZERO, forged);
             victim.handleSync(new EventLog.SyncMessage(time, Map.of(), List.of(entry)));
         }
-        DeliveryReceipt real = new DeliveryReceipt(Set.of(7), Set.of(), /* hasErrors= */ true);
+        var alert = new DeliveryReceipt.Alert("no-master/vip", "No MASTER", "no-master", Optional.empty(), "a");
+        DeliveryReceipt real = new DeliveryReceipt(List.of(alert), List.of(), List.of());
 
         victim.write("a", List.of(oneOff("Later"), LocalEvent.delivered("alerts.url", real)));
         now = now.plus(Duration.ofSeconds(1));
         sync(victim, other);
 
         assertThat(other.timeline().events()).map(Event::text).containsExactly("Later.");
-        assertThat(other.alertHistory("alerts.url").lastReceipt()).isEqualTo(real);
+        assertThat(other.alertHistory("alerts.url").open()).containsExactly(alert);
     }
 }

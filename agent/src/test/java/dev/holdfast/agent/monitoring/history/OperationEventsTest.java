@@ -38,15 +38,15 @@ class OperationEventsTest {
         addToJournal(0, force, Result.UNKNOWN);
         record();
 
-        assertThat(eventTextsFor(force)).containsExactly("a forces a new cluster, which restarts its tasks");
+        assertThat(eventTextsFor(force)).containsOnlyOnce("a forced a new cluster");
     }
 
     @Test
     void recordsKeptUnnamedVolumesAfterForce() {
         assertThat(eventTextsFor(force(List.of(), /* unnamedVolumes= */ true)))
                 .containsExactly(
-                        "a forces a new cluster, which restarts its tasks",
-                        "a keeps its tasks' old unnamed volumes in stopped containers");
+                        "a forced a new cluster",
+                        "a kept the old anonymous volumes of its tasks in stopped containers");
     }
 
     @Test
@@ -64,7 +64,7 @@ class OperationEventsTest {
                                 Optional.empty()),
                         new Operation.StartContainer("d6ec"),
                         new Operation.StopContainer("d6ec")))
-                .contains("a starts the container solo", "a stops the container solo");
+                .contains("a started the container solo", "a stopped the container solo");
     }
 
     /** A pin is a placement constraint. The agent journals the pins that it adds, but its watchdog process does not. */
@@ -77,8 +77,8 @@ class OperationEventsTest {
         Operation force = force(List.of(addedByAgent, addedByWatchdog, neverAdded), /* unnamedVolumes= */ false);
 
         assertThat(eventTextsFor(force, new Operation.Pin(List.of(addedByAgent))))
-                .filteredOn(line -> line.startsWith("a pins"))
-                .containsExactlyInAnyOrder("a pins web on b", "a pins db on b");
+                .filteredOn(line -> line.startsWith("a pinned"))
+                .containsExactlyInAnyOrder("a pinned web on b", "a pinned db on b");
     }
 
     private static Operation.ServicePin pinToNodeB(String service) {

@@ -33,13 +33,13 @@ public final class SimulatedHistory {
         log.syncWith(message -> Optional.of(other.log.handleSync(message)));
     }
 
-    /** Records that this host has forced a new Swarm cluster. */
-    public void recordForce() {
+    /** Records that this host has completed a forced recovery. */
+    public void recordRecovery() {
         write(new LocalEvent(
                 LocalEvent.Phase.ONE_OFF,
-                Event.Kind.FORCED,
-                "force/1",
-                Description.of(self, self + " forces"),
+                Event.Kind.RECOVERED,
+                "force/1/completed",
+                Description.of(self, self + " recovered the Swarm"),
                 Duration.ZERO));
     }
 

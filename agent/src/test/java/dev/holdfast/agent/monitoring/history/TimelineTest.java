@@ -30,7 +30,7 @@ class TimelineTest {
         start("error", "a", "b", "c");
         end("error", "a", "c", "b");
 
-        assertHistory("a: error starts.", "Over after 30 s: a: error starts.");
+        assertHistory("a: error starts.", "Resolved after 30 s: a: error starts.");
     }
 
     @Test
@@ -42,9 +42,9 @@ class TimelineTest {
 
         assertHistory(
                 "a: error starts.",
-                "Over after 10 s: a: error starts.",
+                "Resolved after 10 s: a: error starts.",
                 "b: error starts.",
-                "Over after 10 s: b: error starts.");
+                "Resolved after 10 s: b: error starts.");
     }
 
     @Test
@@ -83,7 +83,7 @@ class TimelineTest {
         append("a", loss("b", LocalEvent.Phase.START));
         takeOnB(TransitionReason.MASTER_DOWN);
 
-        assertHistory("b is down.", "b takes 10.0.0.70 while it is cut off.");
+        assertHistory("b is down.", "b claimed 10.0.0.70 while it was isolated.");
     }
 
     private static LocalEvent loss(String host, LocalEvent.Phase phase) {
@@ -111,7 +111,7 @@ class TimelineTest {
     void showsOutageDurationOfFailover() {
         takeOnB(TransitionReason.MASTER_DOWN);
 
-        assertHistory("b takes 10.0.0.70 from a, which fell silent. The address moved in 3.5 s.");
+        assertHistory("10.0.0.70 failed over from a to b in 3.5 s.");
     }
 
     @Test
@@ -119,7 +119,7 @@ class TimelineTest {
         takeOnB(TransitionReason.PREEMPTED_LOWER_PRIORITY);
         releaseOnA(TransitionReason.HIGHER_PRIORITY, Duration.ZERO);
 
-        assertHistory("b takes 10.0.0.70 from a, which has a lower priority.");
+        assertHistory("b took over 10.0.0.70 from a. Reason: a has a lower priority.");
     }
 
     @Test
@@ -127,14 +127,14 @@ class TimelineTest {
         takeOnB(TransitionReason.MASTER_RESIGNED);
         releaseOnA(TransitionReason.TRACKER_FAILED, Duration.ZERO, "nginx");
 
-        assertHistory("a gives up 10.0.0.70. The reason: nginx.", "b takes 10.0.0.70 from a, which hands over.");
+        assertHistory("a released 10.0.0.70. Reason: nginx.", "a handed 10.0.0.70 over to b.");
     }
 
     @Test
     void showsReleaseWithoutTakeOverAfterPartition() {
         releaseOnA(TransitionReason.HIGHER_PRIORITY, Duration.ZERO);
 
-        assertHistory("a leaves 10.0.0.70 to b.");
+        assertHistory("a yielded 10.0.0.70 to b.");
     }
 
     @Test
@@ -142,7 +142,7 @@ class TimelineTest {
         takeOnB(TransitionReason.MASTER_RESIGNED);
         releaseOnA(TransitionReason.HIGHER_ADDRESS, Duration.ofSeconds(9));
 
-        assertHistory("b takes 10.0.0.70 from a, which hands over.", "a leaves 10.0.0.70 to b.");
+        assertHistory("a handed 10.0.0.70 over to b.", "a yielded 10.0.0.70 to b.");
     }
 
     /** Logs the start of a problem on each host in turn, ten seconds apart. */

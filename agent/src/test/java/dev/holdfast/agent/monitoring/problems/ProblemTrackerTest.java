@@ -79,18 +79,18 @@ class ProblemTrackerTest {
         assertThat(log)
                 .containsExactly(
                         "Problem: web fails. [service-degraded]",
-                        "Problem over, 30 s ago: web fails. [service-degraded]");
+                        "Resolved: web fails (30 s ago). [service-degraded]");
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"SWARM_NO_LEADER", "DOCKER_DOWN", "CHECK_PENDING", "RECOVERY_IN_PROGRESS"})
+    @EnumSource(names = {"SWARM_NO_LEADER", "DOCKER_DOWN", "RECOVERY_IN_PROGRESS"})
     void keepsAProblemThatCannotBeMeasured(FindingCode obstacle) {
         run(60, CRASH);
         Problems problems = run(600, finding(obstacle, Finding.SWARM));
 
         assertThat(problems.firing()).extracting(Problem::key).contains(CRASH.key());
         assertThat(problems.report().measured()).isFalse();
-        assertThat(log).noneMatch(line -> line.startsWith("Problem over"));
+        assertThat(log).noneMatch(line -> line.startsWith("Resolved"));
     }
 
     @ParameterizedTest
@@ -139,22 +139,21 @@ class ProblemTrackerTest {
         assertThat(run(60, cause, CRASH).forMetrics()).extracting(Finding::code).containsExactly(cause.code());
     }
 
-    @Test
-    void isNotAllClearWhileAnythingIsPendingOrUnknown() {
-        assertThat(run(5).isAllClear()).isTrue();
-        assertThat(run(5, finding(FindingCode.CHECK_PENDING, Finding.SWARM)).isAllClear())
-                .isFalse();
-        assertThat(run(5, finding(FindingCode.HOOK_FAILED, "hook")).isAllClear())
-                .isFalse();
+    @ParameterizedTest
+    @CsvSource({"SERVICE_STARTING, web, true", "SERVICE_STARTING, other, false", "CHECK_PENDING, swarm, false"})
+    void keepsAServiceProblemOnlyWhileThatServiceStarts(FindingCode code, String subject, boolean staysOpen) {
+        run(60, CRASH);
+
+        assertThat(run(600, finding(code, subject)).firing()).hasSize(staysOpen ? 1 : 0);
     }
 
     @Test
     void trustsTheEndOfARelapseOnlyAfterFiveMinutes() {
         run(60, CRASH);
-        assertThat(run(65).isAllClear()).isTrue();
+        assertThat(run(65).all()).isEmpty();
         run(60, CRASH);
-        assertThat(run(295).isAllClear()).isFalse();
-        assertThat(run(10).isAllClear()).isTrue();
+        assertThat(run(295).all()).isNotEmpty();
+        assertThat(run(10).all()).isEmpty();
     }
 
     private static Finding finding(FindingCode code, String subject) {
