@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** Receives the agents' messages on the lab's gateway. */
@@ -17,8 +18,18 @@ public final class AlertReceiver {
     /** The line with which an agent sends its messages here. */
     public static final String KEYS = "holdfast.alerts.url = \"" + URL + "\"\n";
 
-    /** A message as the user's phone shows it. */
-    public record Message(String title, boolean urgent, String text) {}
+    /**
+     * A notification as the user's phone shows it.
+     *
+     * @param urgent whether it is a critical alert
+     * @param firing the keys of the problems that it announces, such as {@code host-unreachable/h1}
+     * @param resolved the keys of the problems that it resolves
+     */
+    public record Message(String title, boolean urgent, String text, List<String> firing, List<String> resolved) {
+        public Message(String title, boolean urgent, String text) {
+            this(title, urgent, text, List.of(), List.of());
+        }
+    }
 
     private AlertReceiver() {}
 
@@ -30,7 +41,9 @@ public final class AlertReceiver {
                 consumer.accept(new Message(
                         body.path("title").asText(),
                         body.path("level").asText().equals("error"),
-                        body.path("text").asText()));
+                        body.path("text").asText(),
+                        body.path("firing").valueStream().map(JsonNode::asText).toList(),
+                        body.path("resolved").valueStream().map(JsonNode::asText).toList()));
                 exchange.sendResponseHeaders(200, -1);
             }
         }));

@@ -152,7 +152,7 @@ class AlertsTest {
         a.host().exec("chmod", "644", FILE);
         assertThat(a.tryCommand("reload").orThrow().err()).contains("chmod 600").doesNotContain(SECRET);
         assertThat(a.tryCommand("alerts", "test").orThrow().err()).contains("Alerts are not set on b");
-        assertThat(ntfy.messages("test")).containsExactly("This is a test. Messages from a reach you.");
+        assertThat(ntfy.messages("test")).containsExactly("Notifications from a reach this receiver. No action is needed.");
         lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
         assertThat(b.command("status", "--check")).contains("Alerts are not set on b");
 

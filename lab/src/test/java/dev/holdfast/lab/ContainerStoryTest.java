@@ -35,8 +35,9 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Timeout(value = 40, unit = TimeUnit.MINUTES)
 class ContainerStoryTest {
     private static final Duration LONG = Duration.ofMinutes(8);
-    private static final String ALL_CLEAR = "All is well again";
-    private static final String REPAIRED = "c has repaired the Swarm";
+    private static final String ONE_BACK = "Resolved: a is reachable again";
+    private static final String BOTH_BACK = "Resolved: a and b are reachable again";
+    private static final String REPAIRED = "c has recovered the Swarm";
 
     private final List<AlertReceiver.Message> messages = new CopyOnWriteArrayList<>();
 
@@ -140,7 +141,7 @@ class ContainerStoryTest {
         lost.getFirst().host().link().cut();
         awaitMessage("a is down");
         lost.getFirst().host().link().restore();
-        awaitMessage(ALL_CLEAR);
+        awaitMessage(ONE_BACK);
 
         hosts.shutDown().accept(lost.getLast());
         hosts.powerOn().accept(List.of(lost.getLast()));
@@ -161,7 +162,7 @@ class ContainerStoryTest {
         awaitMessage(REPAIRED);
         hosts.powerOn().accept(lost);
         Instant on = Instant.now();
-        awaitMessage(ALL_CLEAR);
+        awaitMessage(BOTH_BACK);
         awaitHealthy(cluster);
 
         System.out.println(cluster.lab().id() + " " + hosts.holdfast().apply(survivor, "history"));
@@ -170,7 +171,7 @@ class ContainerStoryTest {
                         prometheus.query(
                                 "count_over_time(ALERTS{severity='critical', alertstate='firing', code!='host-unreachable'}[1h])"))
                 .isEmpty();
-        assertThat(titles()).containsExactly("a is down", ALL_CLEAR, "2 of 3 hosts are down", REPAIRED, ALL_CLEAR);
+        assertThat(titles()).containsExactly("a is down", ONE_BACK, "2 of 3 hosts are down", REPAIRED, BOTH_BACK);
         checkHistory(
                 new ObjectMapper()
                         .readTree(hosts.holdfast().apply(survivor, "history --json"))
@@ -180,28 +181,28 @@ class ContainerStoryTest {
 
     private static void checkHistory(JsonNode events, Duration absence) {
         assertThat(events.valueStream()
-                        .filter(event -> event.path("kind").asText().matches("host-.*|forced|error.*|to-do"))
+                        .filter(event -> event.path("kind").asText().matches("host-.*|forced|error|warning|resolved"))
                         .map(event -> event.path("title")
                                 .asText()
                                 .replaceFirst(" after .*", "")
                                 .replace("cut off from the network", "down")))
                 .containsExactlyInAnyOrder(
                         "a is down",
-                        "a is back",
+                        "a is reachable again",
                         "a is down",
                         "b is down",
-                        "c forces a new cluster, which restarts its tasks",
-                        "a is back",
-                        "b is back");
+                        "c forced a new cluster",
+                        "a is reachable again",
+                        "b is reachable again");
         // A force may come before any poll has seen the lost quorum.
         List<String> kinds = events.findValuesAsText("kind");
         assertThat(Collections.frequency(kinds, "quorum-back")).isEqualTo(Collections.frequency(kinds, "quorum-lost"));
         Matcher told =
-                Pattern.compile("b is back after (\\d+) min(?: (\\d+) s)?").matcher(events.toString());
+                Pattern.compile("b is reachable again after (\\d+) min(?: (\\d+) s)?").matcher(events.toString());
         assertThat(told.find()).isTrue();
         assertThat(Duration.parse("PT%sM%sS".formatted(told.group(1), Objects.requireNonNullElse(told.group(2), "0"))))
                 .isCloseTo(absence, Duration.ofSeconds(45));
-        assertThat(events.toString()).contains("c restarts Docker. The reason:");
+        assertThat(events.toString()).contains("c restarted Docker. Reason:", "c recovered the Swarm in ");
     }
 
     /** Leaves out the notices of joins, whose number depends on the order of the starts. */

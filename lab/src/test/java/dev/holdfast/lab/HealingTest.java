@@ -117,7 +117,7 @@ class HealingTest {
         Await.until(
                 "the scenario on a",
                 LIMIT,
-                () -> Stream.of("host-lost", "b forces a new cluster", "a is back")
+                () -> Stream.of("host-lost", "b forced a new cluster", "a is reachable again")
                         .allMatch(agentA.tryCommand("history").out()::contains));
     }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 @Tag("soak")
 class HistoryTest {
     private static final Duration SOON = Duration.ofSeconds(90);
-    private static final String MOVED = "address-moved address/" + AgentCluster.VIP;
+    private static final String MOVED = "vip-moved address/" + AgentCluster.VIP;
 
     /** {@return the kind and key of each event} */
     private static List<String> lines(AgentProcess agent) {
@@ -63,10 +63,9 @@ class HistoryTest {
         assertThat(a.command("history"))
                 .containsSubsequence(
                         "a is down",
-                        "b takes " + AgentCluster.VIP + " from a",
-                        "The address moved in",
-                        "ended without a stop",
-                        "a is back after");
+                        AgentCluster.VIP + " failed over from a to b in",
+                        "ended uncleanly",
+                        "a is reachable again after");
 
         // A host that is cut off takes the address, but no client sees that.
         c.host().link().cut();
@@ -74,7 +73,7 @@ class HistoryTest {
         c.host().link().restore();
         awaitLines(c, "host-back host-unreachable/c", 1);
         assertThat(b.command("history"))
-                .contains("c takes " + AgentCluster.VIP + " while it is cut off")
+                .contains("c claimed " + AgentCluster.VIP + " while it was isolated")
                 .doesNotContain("b is down");
         awaitSameStory(all);
 

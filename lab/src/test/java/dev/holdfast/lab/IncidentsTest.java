@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -28,7 +29,7 @@ class IncidentsTest {
     /** Longer than a retry, and than the hold of an error. */
     private static final Duration QUIET = Duration.ofSeconds(50);
 
-    private static final String ALL_WELL = "All is well again";
+    private static final String RESOLVED = "Resolved: ";
 
     private final List<Message> messages = new CopyOnWriteArrayList<>();
     private final List<AgentProcess> agents = new ArrayList<>();
@@ -42,13 +43,13 @@ class IncidentsTest {
         awaitMessages(1);
         assertQuiet(OUTAGE);
         master.link().plug();
-        awaitAllWell();
+        awaitResolved();
 
-        assertThat(messages).extracting(Message::title).containsExactly("m1 is down", ALL_WELL);
+        assertThat(messages).extracting(Message::title).containsExactly("m1 is down", RESOLVED + "m1 is reachable again");
         assertThat(messages.getFirst().text())
-                .contains(AgentCluster.VIP + " is on m2", "Switch on m1")
+                .contains(AgentCluster.VIP + " failed over to m2", "Switch on m1")
                 .doesNotContain("quorum");
-        assertThat(messages.getLast().text()).contains("m1 is back after").doesNotContain("moved in");
+        assertThat(messages.getLast().text()).contains("m1 is reachable again after").doesNotContain("failed over");
         // The return of a manager may cause a real election, so only the time of the cut counts.
         String duringTheCut = history().split("host-back", -1)[0];
         assertThat(duringTheCut).containsOnlyOnce("host-lost").doesNotContain("quorum-lost");
@@ -125,16 +126,17 @@ class IncidentsTest {
         lost.forEach(engine -> engine.relaunch(lab));
         lost.forEach(Dockerd::awaitReady);
         agents.subList(0, 2).forEach(AgentProcess::restart);
-        awaitAllWell();
+        awaitResolved();
 
         assertThat(SwarmCluster.reachableManagers(survivor)).isEqualTo(3);
         assertThat(messages)
                 .extracting(Message::title)
                 .hasSizeLessThanOrEqualTo(4)
-                .startsWith("2 of 3 hosts are down", "m3 has repaired the Swarm")
-                .endsWith(ALL_WELL);
+                .startsWith("2 of 3 hosts are down", "m3 has recovered the Swarm")
+                .last(InstanceOfAssertFactories.STRING)
+                .startsWith(RESOLVED);
         assertThat(messages.getFirst().text()).contains("repair", "Switch on m1 and m2");
-        assertThat(messages.getLast().text()).contains("m1 is back after", "m2 is back after");
+        assertThat(messages.toString()).contains("m1 is reachable again after", "m2 is reachable again after");
     }
 
     @Test
@@ -144,11 +146,11 @@ class IncidentsTest {
         hosts.forEach(host -> host.link().cut());
         assertQuiet(OUTAGE);
         hosts.forEach(host -> host.link().restore());
-        awaitAllWell();
+        awaitResolved();
 
         assertThat(messages).hasSize(1);
         assertThat(messages.getFirst().text())
-                .contains("m1 is back after 1 min", "m2 is back after 1 min", "m3 is back after 1 min");
+                .contains("m1 is reachable again after 1 min", "m2 is reachable again after 1 min", "m3 is reachable again after 1 min");
     }
 
     @Test
@@ -173,11 +175,11 @@ class IncidentsTest {
         awaitMessages(1);
         assertThat(agents.getLast().tryCommand("status", "--check").exit()).isOne();
         containers.forEach((engine, id) -> engine.docker("start", id));
-        awaitAllWell();
+        awaitResolved();
 
         assertThat(messages).extracting(Message::urgent).containsExactly(true, false);
         assertThat(messages.getFirst().title()).isEqualTo("No container is ready to serve VIP " + Examples.ADDRESS);
-        assertThat(messages.getLast().text()).contains(Examples.ADDRESS + "\" ends after");
+        assertThat(messages.getLast().text()).contains("Resolved", Examples.ADDRESS);
     }
 
     @Test
@@ -244,11 +246,11 @@ class IncidentsTest {
         Await.until(count + " messages", LIMIT, () -> messages.size() >= count);
     }
 
-    private void awaitAllWell() {
+    private void awaitResolved() {
         Await.until(
                 "the last message",
                 LIMIT,
-                () -> messages.stream().anyMatch(message -> message.title().startsWith(ALL_WELL)));
+                () -> messages.stream().anyMatch(message -> message.title().startsWith(RESOLVED)));
         assertQuiet(QUIET);
         System.out.println(history());
         assertThat(agents.getFirst().cluster().path("problems")).isEmpty();

@@ -173,9 +173,9 @@ class JoinTest {
         Await.untilEqual("the policy on c", LIMIT, () -> c.command("get", "policy"), "observe\n");
         assertThat(c.command("get", "alerts")).contains("/hush-new");
         c.command("alerts", "test");
-        awaitMessage(messages, "/hush-new", "Messages from c");
+        awaitMessage(messages, "/hush-new", "Notifications from c");
         assertThat(messages)
-                .filteredOn(text -> text.contains("no longer come here"))
+                .filteredOn(text -> text.contains("no longer sends notifications"))
                 .hasSize(1);
         assertThat(messages.toString())
                 .containsOnlyOnce("It is at " + b.host().address() + ".")

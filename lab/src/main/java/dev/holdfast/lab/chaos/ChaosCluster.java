@@ -85,10 +85,16 @@ final class ChaosCluster {
     /** A message and the time of its arrival. */
     record Delivery(Instant at, AlertReceiver.Message message) {}
 
+    /** A fault, a repair or a deploy, and when it began. */
+    record Disturbance(Instant at, Step step) {}
+
     final Lab lab;
     final Testbed testbed;
     final Host client;
     final List<Delivery> messages = new CopyOnWriteArrayList<>();
+
+    final List<Disturbance> disturbances = new CopyOnWriteArrayList<>();
+    final Leftovers leftovers;
 
     private final List<ChaosHost> hosts;
     private int release;
@@ -98,9 +104,18 @@ final class ChaosCluster {
 
     /** Deploys the shop, with Redis tied to its host by the stack file. */
     ChaosCluster(Lab lab, Testbed testbed) {
+        this(lab, testbed, /* untidy= */ false);
+    }
+
+    /** Deploys the shop, and the {@link Leftovers} if the cluster is to be untidy. */
+    ChaosCluster(Lab lab, Testbed testbed, boolean untidy) {
         this.lab = lab;
         this.testbed = testbed;
         client = lab.host("client");
+        leftovers = new Leftovers(testbed, client);
+        if (untidy) {
+            leftovers.add(lab);
+        }
         String mounts = Shop.stackMounts(testbed.hasOwnKernels() ? VirtualMachine::pathOf : Dockerd::pathOf);
         client.write("stack.yml", STACK.formatted(mounts));
         client.write(
@@ -169,7 +184,11 @@ final class ChaosCluster {
         if (redisIsPinned) {
             redisRelease = release;
         }
-        return deploy(manager);
+        boolean accepted = deploy(manager);
+        if (release % 2 == 1) {
+            leftovers.runJob(manager);
+        }
+        return accepted;
     }
 
     private void redeploy() {

@@ -119,7 +119,7 @@ public final class ChaosSoak implements Callable<Integer> {
 
     /** One cluster lives until an episode fails, because Docker's state carries faults from one episode into the next. */
     private void runUntilFailure(Lab lab, List<List<Step>> episodes) {
-        ChaosCluster cluster = new ChaosCluster(lab, createTestbed(lab));
+        ChaosCluster cluster = new ChaosCluster(lab, createTestbed(lab), /* untidy= */ true);
         Checker checker = new Checker(cluster);
         if (unpinned || tool == FailoverTool.HOLDFAST) {
             cluster.untieRedis();
@@ -128,6 +128,7 @@ public final class ChaosSoak implements Callable<Integer> {
             }
             checker.awaitHealthy();
         }
+        cluster.leftovers.addJob();
         System.out.printf(
                 "A new cluster with Docker %s, in %s%n", cluster.engine("h1").version(), lab.folder());
         Nemesis nemesis = new Nemesis(cluster, checker);

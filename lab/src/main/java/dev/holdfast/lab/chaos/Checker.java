@@ -10,6 +10,7 @@ import dev.holdfast.lab.PageReader;
 import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.SwarmCluster;
 import dev.holdfast.lab.WebPages;
+import dev.holdfast.lab.shop.FailoverTool;
 import dev.holdfast.lab.shop.Orders;
 import dev.holdfast.lab.shop.Shop;
 import dev.holdfast.lab.shop.Store;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Checks an episode from outside, through a client, Docker and the notifications. It asks no agent, and has no exemptions. */
@@ -32,8 +34,17 @@ final class Checker {
     /** How long a recovery must last to count. Within this time, Swarm gives up a node that it does not hear. */
     private static final Duration STABLE = Duration.ofSeconds(30);
 
-    /** An all-clear is false if a client had no success for this long before it. */
+    /** How long Holdfast may need to notice a new fault. Until then, it may still resolve an earlier alert. */
+    private static final Duration DETECTION = Duration.ofSeconds(30);
+
+    /** After a relapse, Holdfast only resolves an alert once the problem has been gone for five minutes. */
+    private static final Duration RESOLUTION_LIMIT = Duration.ofMinutes(8);
+
+    /** A service counts as failing if a client has had no success for this long. */
     private static final Duration FAILING = Duration.ofSeconds(5);
+
+    private static final Set<Step.Verb> DISCONNECTING = Set.of(
+            Step.Verb.OFF, Step.Verb.SHUTDOWN, Step.Verb.CUT, Step.Verb.UNPLUG, Step.Verb.PAUSE, Step.Verb.STOP_AGENT);
 
     private static final Duration PERIOD = Duration.ofSeconds(2);
 
@@ -92,15 +103,48 @@ final class Checker {
                 && !(hasPassed(STABLE, lastFaulty) && mayReadBack()));
         List<String> faults = new ArrayList<>(episode.failures());
         faults.addAll(seen);
-        cluster.messages.stream()
-                .filter(delivery -> delivery.at().isAfter(begun)
-                        && delivery.message().title().startsWith("All is well"))
-                .forEach(allClear -> findFailingServices(allClear.at())
-                        .forEach(service -> faults.add(
-                                "an all-clear went out at %s, while %s failed".formatted(allClear.at(), service))));
+        if (seen.isEmpty() && cluster.testbed.tool() == FailoverTool.HOLDFAST) {
+            faults.addAll(awaitResolutions());
+        }
+        faults.addAll(new Notifications(cluster.messages).findFalseResolutions(begun, this::persisted));
         Map<Store, Duration> outages = new EnumMap<>(Store.class);
         orders.forEach((store, written) -> outages.put(store, written.without(cluster.client, begun)));
         return new Verdict(findHarm(begun), faults, lastStep.until(lastFaulty), outages);
+    }
+
+    /** Waits until exactly the leftovers have open critical alerts, and describes the difference if time runs out. */
+    private List<String> awaitResolutions() {
+        Instant start = Instant.now();
+        Set<String> due = cluster.leftovers.dueAlerts();
+        while (true) {
+            List<String> unexpected =
+                    new Notifications(cluster.messages).findUnexpectedState(cluster.leftovers.permanentAlerts(), due);
+            if (unexpected.isEmpty() || hasPassed(RESOLUTION_LIMIT, start)) {
+                return unexpected;
+            }
+            Await.holdsFor("time to pass", PERIOD, () -> true);
+        }
+    }
+
+    /** Returns whether the problem with the given key is known from outside to have existed at that time. */
+    private boolean persisted(String key, Instant at) {
+        if (cluster.leftovers.permanentAlerts().contains(key)) {
+            return true;
+        }
+        List<ChaosCluster.Disturbance> earlier = cluster.disturbances.stream()
+                .filter(disturbance -> disturbance.at().isBefore(at))
+                .toList();
+        if (key.startsWith("host-unreachable/")) {
+            return earlier.reversed().stream()
+                    .filter(disturbance -> disturbance.step().arguments().stream()
+                            .anyMatch(host -> key.equals("host-unreachable/" + host)))
+                    .findFirst()
+                    .filter(latest -> latest.at().plus(DETECTION).isBefore(at))
+                    .filter(latest -> DISCONNECTING.contains(latest.step().verb()))
+                    .isPresent();
+        }
+        return earlier.stream().allMatch(disturbance -> disturbance.at().plus(DETECTION).isBefore(at))
+                && findFailingServices(at).stream().anyMatch(service -> key.equals("service-degraded/shop_" + service));
     }
 
     private boolean mayReadBack() {
@@ -184,10 +228,15 @@ final class Checker {
         JsonNode nodes = leader.get("/nodes");
         JsonNode services = leader.get("/services");
         JsonNode tasks = leader.get("/tasks");
-        if (nodes.size() != ChaosCluster.HOSTS.size() || services.size() != ChaosCluster.TASKS.size()) {
+        if (nodes.size() != ChaosCluster.HOSTS.size() + cluster.leftovers.countNodes()
+                || services.size() != ChaosCluster.TASKS.size() + cluster.leftovers.countServices()) {
             faults.add("the Swarm has %d nodes and %d services".formatted(nodes.size(), services.size()));
         }
         for (JsonNode node : nodes) {
+            // A recovery drains the nodes that are lost, and the retired one never returns to be made active again.
+            if (node.at("/Description/Hostname").asText().equals(Leftovers.RETIRED_NODE)) {
+                continue;
+            }
             String state = node.at("/Status/State").asText() + ", "
                     + node.at("/Spec/Availability").asText();
             if (!state.equals("ready, active") || !node.at("/Spec/Labels").isEmpty()) {
@@ -201,7 +250,7 @@ final class Checker {
                     .filter(task -> task.path("DesiredState").asText().equals("running"))
                     .filter(task -> task.at("/Status/State").asText().equals("running"))
                     .count();
-            if (running != ChaosCluster.TASKS.getOrDefault(name, 0)) {
+            if (running != ChaosCluster.TASKS.getOrDefault(name, 0) && !name.equals(Leftovers.JOB)) {
                 faults.add(name + " runs " + running + " tasks");
             }
             String marks = service.at("/Spec/Labels") + " " + service.at("/Spec/TaskTemplate/Placement");

@@ -76,6 +76,7 @@ final class Nemesis {
 
     private void perform(Verb verb, String host) {
         Optional.ofNullable(starts.remove(host)).ifPresent(CompletableFuture::join);
+        cluster.disturbances.add(new ChaosCluster.Disturbance(Instant.now(), new Step(verb, host)));
         repairs.remove(new Step(verb, host));
         verb.repair().ifPresent(repair -> {
             repairs.add(new Step(repair, host));
@@ -91,6 +92,7 @@ final class Nemesis {
     }
 
     private void deploy(List<String> managers) {
+        cluster.disturbances.add(new ChaosCluster.Disturbance(Instant.now(), new Step(Verb.DEPLOY)));
         boolean accepted = connected(managers).stream()
                 .map(cluster::engine)
                 .filter(manager -> !Swarm.nodes(manager).isEmpty())
@@ -101,6 +103,7 @@ final class Nemesis {
     }
 
     private void moveCatalog(String host) {
+        cluster.disturbances.add(new ChaosCluster.Disturbance(Instant.now(), new Step(Verb.CATALOG, host)));
         cluster.placeCatalog(Optional.of(host));
         await(
                 "the catalog on " + host,

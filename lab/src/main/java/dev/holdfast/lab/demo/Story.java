@@ -20,7 +20,9 @@ import dev.holdfast.lab.shop.Shop;
 import dev.holdfast.lab.shop.Store;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
@@ -128,7 +130,7 @@ final class Story {
         String next = awaitPage(WebPages.NAME, host -> !host.equals(holder.name()));
         timeline.event(next + " is serving " + VIP + ", " + since(pulled) + " after the cable was unplugged.");
         Await.until(
-                "an urgent message",
+                "a critical alert",
                 LIMIT,
                 () -> messages.stream().skip(earlier).anyMatch(Message::urgent));
 
@@ -193,12 +195,22 @@ final class Story {
         timeline.event("All three managers are serving the shop again, " + since(powered)
                 + " after power was restored. Holdfast reports the incident as resolved once the cluster is stable.");
         Await.until(
-                "the message that all is well",
+                "every critical alert to be resolved",
                 LIMIT,
-                () -> messages.stream()
-                        .skip(earlier)
-                        .anyMatch(message -> message.title().startsWith("All is well")));
+                () -> messages.stream().skip(earlier).anyMatch(message -> !message.resolved().isEmpty())
+                        && findOpenAlerts().isEmpty());
         showStatus(lost.getFirst());
+    }
+
+    private Set<String> findOpenAlerts() {
+        Set<String> open = new HashSet<>();
+        for (Message message : messages) {
+            message.resolved().forEach(open::remove);
+            if (message.urgent()) {
+                open.addAll(message.firing());
+            }
+        }
+        return open;
     }
 
     private void count(Store store, Orders orders) {

@@ -49,7 +49,7 @@ class ManualPolicyTest {
                         "The Swarm has no leader. Running containers are not affected, but Swarm cannot start or reschedule tasks."
                                 + " Running containers keep running, but tasks of the lost hosts are not replaced."
                                 + " Holdfast will not force a new cluster by itself, because the policy on h3 is manual.",
-                        "To do: If the missing managers are really down, and not just cut off by a network partition,"
+                        "Action: If the missing managers are really down, and not just cut off by a network partition,"
                                 + " run sudo holdfast heal now   # on h3");
         Await.until(
                 "only the policy to prevent a forced recovery",
@@ -66,7 +66,7 @@ class ManualPolicyTest {
         testbed.machines().powerOn(lost);
 
         checker.awaitHealthy();
-        awaitMessage(cluster, "All is well again");
+        awaitMessage(cluster, "reachable again");
         assertThat(checker.findHarm(Instant.EPOCH)).isEmpty();
         assertThat(testbed.engines().stream().mapToLong(Dockerd::forceCalls).sum())
                 .isOne();

@@ -159,7 +159,6 @@ class AlertPolicyTest {
                 errorFrom("c", "2 of 3 hosts are down"),
                 resolvedFrom("a"),
                 errorFrom("c", "2 of 3 hosts are down"),
-                resolvedFrom("a"),
                 resolvedFrom("a"));
     }
 
@@ -248,7 +247,7 @@ class AlertPolicyTest {
         cluster.run(300, noReceiver);
 
         assertThat(cluster.recover()).singleElement().satisfies(message -> {
-            assertThat(message.title()).isEqualTo("Resolved: a, b and c are reachable again");
+            assertThat(message.title()).isEqualTo("Resolved: a and b are reachable again");
             assertThat(message.text()).startsWith("c recovered the Swarm.\n");
         });
     }
