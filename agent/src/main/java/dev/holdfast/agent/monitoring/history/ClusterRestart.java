@@ -34,7 +34,9 @@ final class ClusterRestart {
         if (hosts.isEmpty() || presence.isMinority() || !uncleanStarts.keySet().containsAll(hosts)) {
             return Optional.empty();
         }
-        List<LogEntry> starts = hosts.stream().map(uncleanStarts::get).toList();
+        List<LogEntry> starts = uncleanStarts.values().stream()
+                .filter(start -> hosts.contains(start.host()))
+                .toList();
         LongSummaryStatistics times =
                 starts.stream().mapToLong(LogEntry::logicalTime).summaryStatistics();
         boolean booted = starts.stream().allMatch(start -> start.event().phase() == LocalEvent.Phase.BOOT);

@@ -141,9 +141,10 @@ public final class ProblemTracker {
                 transition -> firstTitles.putIfAbsent(transition.problem().key(), transition.title()));
         firstTitles.keySet().removeIf(key -> !wasFiring(key));
         answeringHosts.keySet().retainAll(problems.keySet());
-        resumedIds.removeIf(id -> !wasFiring(id)
-                || problems.get(id).present()
-                || problems.get(id).goneSince().isPresent());
+        resumedIds.retainAll(problems.values().stream()
+                .filter(problem -> !problem.present() && problem.goneSince().isEmpty())
+                .map(Problem::id)
+                .collect(Collectors.toSet()));
         return transitions;
     }
 

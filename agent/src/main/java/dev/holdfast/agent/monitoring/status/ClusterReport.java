@@ -218,18 +218,6 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
                 && presence().down().stream().anyMatch(agent -> agent.name().equals(finding.subject()));
     }
 
-    /** Returns whether nothing is left of what a heal repairs or causes. */
-    public boolean isRepaired() {
-        return Stream.of(
-                        FindingCode.SWARM_NO_LEADER,
-                        FindingCode.RECOVERY_IN_PROGRESS,
-                        FindingCode.TWO_LEADERS,
-                        FindingCode.DOCKER_DOWN,
-                        FindingCode.OVERLAY_BROKEN,
-                        FindingCode.DOCKER_RULES_MISSING)
-                .noneMatch(this::has);
-    }
-
     /** Returns a sentence for each address that has a holder. */
     public Stream<String> describeHolders() {
         Stream<String> shared = addresses.stream()
