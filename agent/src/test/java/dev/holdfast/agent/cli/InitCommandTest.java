@@ -237,7 +237,7 @@ class InitCommandTest {
         assertThat(terminal.questions().subList(3, 5))
                 .allMatch(question -> question.startsWith("Network interface"));
         assertThat(err.toString())
-                .contains("\"10.0.0\" is not an IPv4", "is a multicast address", "this host has no interface nosuch0");
+                .contains("\"10.0.0\" is not an IPv4", "is a multicast address", "this host has no interface named nosuch0");
         assertThat(file).doesNotExist();
     }
 }
