@@ -46,7 +46,7 @@ record StatusCommand(Output output) implements Subcommand {
                 .addOption(CommonOptions.flag(
                         "--check",
                         "Exit with status 1 if any host (or HOST, if given) has an error; warnings are ignored"))
-                .addOption(CommonOptions.flag("--verbose", "Also list the problems that result from another problem"))
+                .addOption(CommonOptions.flag("--verbose", "Also list the services, and the problems that result from another problem"))
                 .addOption(CommonOptions.flag(
                         "--watch", "Refresh every second until you press Ctrl-C (requires a terminal)"))
                 .addOption(CommonOptions.runDirOption());
@@ -71,10 +71,10 @@ record StatusCommand(Output output) implements Subcommand {
     private ExitCode watch(ParseResult parsed) {
         if (parsed.hasMatchedOption("--json") || parsed.hasMatchedOption("--check")) {
             throw new ParameterException(
-                    parsed.commandSpec().commandLine(), "--watch does not work with --json or --check");
+                    parsed.commandSpec().commandLine(), "--watch cannot be combined with --json or --check");
         }
         if (!output.terminal().isInteractive()) {
-            return output.reportFailure("--watch needs a terminal");
+            return output.reportFailure("--watch requires a terminal");
         }
         boolean keepWatching = true;
         while (keepWatching) {
@@ -143,12 +143,12 @@ record StatusCommand(Output output) implements Subcommand {
                 .filter(candidate -> candidate.name().equalsIgnoreCase(host)
                         || candidate.addresses().contains(host))
                 .findFirst()
-                .orElseThrow(() -> new ControlException("no host " + host + " is known here. Known hosts: "
+                .orElseThrow(() -> new ControlException("unknown host " + host + "; the cluster's hosts are: "
                         + cluster.agents().stream()
                                 .map(ClusterReport.Agent::name)
                                 .collect(Collectors.joining(", "))));
         return agent.status()
                 .orElseThrow(() -> new ControlException(
-                        host + " does not answer: " + agent.error().orElse("")));
+                        host + " is unreachable: " + agent.error().orElse("")));
     }
 }

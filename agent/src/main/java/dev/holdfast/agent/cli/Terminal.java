@@ -109,7 +109,7 @@ interface Terminal {
     final class Colours {
         private static final Pattern HEALTHY_STATE = Pattern.compile("(?<=\\s)(MASTER|HAS_LEADER|UP)(?=[\\s,]|$)");
         private static final Pattern FAULTY_STATE = Pattern.compile(
-                "(?<=\\s)(FAULT|DOWN|NO_LEADER|DOCKER_DOWN|BROKEN|LOCKED|nobody|not responding)(?=[\\s,:]|$)");
+                "(?<=\\s)(FAULT|DOWN|NO_LEADER|DOCKER_DOWN|BROKEN|LOCKED|no host|no reachable host|unreachable|no leader)(?=[\\s,:]|$)");
         private static final String RED = "\u001b[31m";
         private static final String GREEN = "\u001b[32m";
         private static final String BOLD_RED = "\u001b[1;31m";

@@ -267,7 +267,7 @@ class StatusAndHealCommandsTest {
         List<ClusterReport.Agent> agents =
                 Reports.cluster(cluster, Instant.EPOCH).agents();
         assertThat(ClusterStatusText.format(
-                        new ClusterReport(agents, List.of(), List.of(), Instant.EPOCH), /* verbose= */ false, CLOCK))
+                        new ClusterReport(agents, List.of(), List.of(), Optional.empty(), Instant.EPOCH), /* verbose= */ false, CLOCK))
                 .isEqualTo("""
                 ADDRESS    HOST  SINCE                           NEXT
                 10.0.0.9   a     9 min ago (12:50:00)            b

@@ -165,7 +165,7 @@ public final class HttpApi implements AutoCloseable {
                     "bad request: expected HTTP/1.1 and at most " + HttpExchange.MAX_REQUEST_BYTES + " bytes");
         } else if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
             exchange.setHeader("Allow", "GET, HEAD");
-            exchange.refuse(405, "only GET and HEAD: nothing can be changed here");
+            exchange.refuse(405, "method not allowed: this API is read-only, and accepts only GET and HEAD");
         } else if (!allowedHosts.permits(path.get(), request.headers())) {
             HttpRefusal refusal = HttpRefusal.UNKNOWN_HOST;
             streams.recordRefusal(refusal);
@@ -187,7 +187,7 @@ public final class HttpApi implements AutoCloseable {
             exchange.send(
                     PageCache.Response.text(
                             404,
-                            "not found; the paths are /, /api/v1/status, /api/v1/cluster, /api/v1/events, /metrics, /healthz and /readyz"));
+                            "not found; the available paths are /, /api/v1/status, /api/v1/cluster, /api/v1/events, /metrics, /healthz and /readyz"));
         }
     }
 

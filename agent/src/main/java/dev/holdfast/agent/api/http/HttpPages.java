@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HttpPages implements Pages {
     private static final String TEXT = "text/plain; charset=utf-8";
-    private static final String EVENT_LOOP_UNRESPONSIVE = "the event loop does not answer";
+    private static final String EVENT_LOOP_UNRESPONSIVE = "the event loop is not responding";
 
     private final StatusService statusService;
     private final ClusterMonitor monitor;
@@ -96,10 +96,10 @@ public final class HttpPages implements Pages {
             return statusFeed
                     .next(Feed.BEFORE_FIRST_VERSION, ClusterStatusCollector.TIMEOUT.multipliedBy(2))
                     .map(version -> json(version.json()))
-                    .orElseGet(() -> unavailable("not known yet"));
+                    .orElseGet(() -> unavailable("the cluster status is not available yet"));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return unavailable("the agent is leaving");
+            return unavailable("the agent is shutting down");
         }
     }
 

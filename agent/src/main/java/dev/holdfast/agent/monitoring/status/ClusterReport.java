@@ -12,7 +12,6 @@ import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 import dev.holdfast.vrrp.fsm.VrrpState;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,10 +24,11 @@ import java.util.stream.Stream;
  *
  * @param agents one entry for each known host, this host first
  * @param problems the problems of all hosts and between them, with effects nested under their causes
+ * @param serviceList the Swarm's services, from the host that knows them best; empty if no manager has reported them
  * @param at when the report was created
  */
-public record ClusterReport(List<Agent> agents, List<Finding> problems, List<AddressHolder> addresses, Instant at) {
-    /** The whole list follows the summary. */
+public record ClusterReport(List<Agent> agents, List<Finding> problems, List<AddressHolder> addresses, Optional<ServiceList> serviceList, Instant at) {
+    /** The summary can be short, because the full list of problems follows it. */
     private static final int MAX_HEADLINES = 3;
 
     /**
@@ -55,7 +55,7 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
         /** Returns the entry for this host. The status is empty if the agent's event loop does not respond. */
         public static Agent local(Optional<HostReport> status) {
             Optional<String> error =
-                    status.isPresent() ? Optional.empty() : Optional.of("its event loop does not answer");
+                    status.isPresent() ? Optional.empty() : Optional.of("its event loop is not responding");
             return new Agent(
                     Optional.of("this host"),
                     /* node= */ Optional.empty(),
@@ -157,12 +157,16 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
             return status.map(HostReport::maintenance).orElse(isUnreachableBecause(UnreachableReason.MAINTENANCE));
         }
 
-        String describeDowntime(Instant now) {
-            Duration downtime = answeredAt.map(time -> time.until(now)).orElse(Duration.ZERO);
-            if (downtime.toMinutes() < 1) {
-                return "not responding";
-            }
-            return "not responding for " + TextFormat.roughDuration(downtime.toSeconds());
+        private Agent withoutServiceList() {
+            return new Agent(
+                    address,
+                    node,
+                    self,
+                    status.map(HostReport::withoutServiceList),
+                    clockSkewSeconds,
+                    error,
+                    unreachableReason,
+                    answeredAt);
         }
     }
 
@@ -198,7 +202,25 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
     public static ClusterReport of(List<Agent> agents, Instant now) {
         List<AddressHolder> holders =
                 AddressGroup.of(agents).stream().map(AddressHolder::of).toList();
-        return new ClusterReport(agents, ClusterFindings.of(new Presence(agents, now)), holders, now);
+        Presence presence = new Presence(agents, now);
+        return new ClusterReport(
+                agents.stream().map(Agent::withoutServiceList).toList(),
+                ClusterFindings.of(presence),
+                holders,
+                ServiceList.select(presence),
+                now);
+    }
+
+    /** Returns the rows of the host table. */
+    @JsonProperty
+    public List<HostSummary> hosts() {
+        return HostSummary.listAll(presence());
+    }
+
+    /** Returns the state of the Swarm, or empty if none of the hosts is in a Swarm. */
+    @JsonProperty
+    public Optional<SwarmSummary> swarm() {
+        return SwarmSummary.of(presence());
     }
 
     public Presence presence() {
@@ -236,12 +258,12 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
         return agents.stream().anyMatch(agent -> agent.isUnreachableBecause(UnreachableReason.ONE_WAY));
     }
 
-    /** Returns the sentences with which the status and the page begin: what is wrong, and what to do. Empty without errors. */
+    /** Returns the first line of {@code holdfast status}, which sums up what is wrong. Empty without errors. */
     @JsonProperty
     public Optional<String> summary() {
         if (presence().isCutOff()) {
-            // Its other findings say nothing about the hosts that it can't see.
-            return problems.stream().findFirst().map(cause -> cause.text() + " " + String.join(" ", cause.remedy()));
+            // An isolated host cannot tell what is wrong with the other hosts.
+            return problems.stream().findFirst().map(cause -> cause.title() + ".");
         }
         List<String> sentences = new ArrayList<>(problems.stream()
                 .flatMap(Finding::withVisibleEffects)
@@ -251,11 +273,6 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
                 .limit(MAX_HEADLINES)
                 .toList());
         describeStoppedServices().ifPresent(sentences::add);
-        // A host that its clone hides is listed as an effect, and needs no switching on.
-        if (!presence().down().isEmpty()
-                && problems.stream().anyMatch(cause -> cause.code() == FindingCode.HOST_UNREACHABLE)) {
-            sentences.add("Switch on " + Presence.names(presence().down()) + ".");
-        }
         return Optional.of(String.join(" ", sentences)).filter(text -> !text.isEmpty());
     }
 

@@ -3,13 +3,12 @@ package dev.holdfast.agent.monitoring.status;
 import static dev.holdfast.agent.runtime.text.TextFormat.lineIfPresent;
 import static dev.holdfast.agent.runtime.text.TextFormat.lines;
 import static dev.holdfast.agent.runtime.text.TextFormat.prefixIfPresent;
-import static dev.holdfast.agent.runtime.text.TextFormat.utc;
 
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
+import java.time.Clock;
 import java.time.Instant;
-import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 
@@ -18,67 +17,55 @@ final class HealText {
     private HealText() {}
 
     /** Returns the Swarm section of one host's status. */
-    static String formatStatus(HostReport report, Instant now) {
+    static String formatStatus(HostReport report, Clock clock) {
         if (report.swarm().isEmpty()) {
-            return "Swarm: not watched (no Docker here yet, or swarm.enabled is false)\n";
+            return "Swarm: not monitored (Docker was not found on this host, or swarm.enabled is false)\n";
         }
         SwarmReport swarm = report.swarm().get();
         PlanReport plan = swarm.forcePlan();
-        StringBuilder text = new StringBuilder("Swarm: " + formatState(swarm));
+        Instant now = clock.instant();
+        StringBuilder text = new StringBuilder(
+                "Swarm: " + swarm.lastPoll().state().map(SwarmState::name).orElse("not checked yet"));
         swarm.lastPoll().since().ifPresent(since -> text.append(" for " + formatAge(since, now)));
         text.append(prefixIfPresent(": ", swarm.lastPoll().detail()) + "\n");
         text.append(formatStaleWarning(swarm, now));
-        text.append("Role: " + (swarm.master() ? "MASTER" : "not MASTER") + "\n");
+        text.append("VRRP role: " + (swarm.master() ? "MASTER" : "not MASTER") + "\n");
         boolean isManual = swarm.policy() == HealMode.MANUAL;
         text.append("Policy: " + swarm.policy().label()
                 + (isManual ? " (a forced recovery waits for holdfast heal now)\n" : "\n"));
-        text.append("Now: %s [%s]: %s\n"
+        text.append("Recovery decision: %s [%s]: %s\n"
                 .formatted(plan.plan().label().replace('-', ' '), plan.reasonLabel(), plan.explanation()));
         text.append(lineIfPresent(
-                "Until: ", plan.waitingUntil().filter(_ -> !isManual).map(TextFormat::utc)));
-        text.append(lineIfPresent("To do: ", swarm.remedy()));
+                "Waiting until: ",
+                plan.waitingUntil().filter(_ -> !isManual).map(time -> TextFormat.localTime(time, clock))));
+        text.append(lineIfPresent("Action: ", swarm.remedy()));
 
         text.append(lineIfPresent("Services: ", swarm.services().map(ServicesReport::text)));
         text.append(prefixIfPresent(
-                "A force needs all of this:\n", lines(swarm.force().conditions(), HealText::formatCondition)));
-        text.append("Forces: " + swarm.force().attempts() + " in a row; " + formatLastForce(swarm.force(), now) + "\n");
-        text.append(lineIfPresent("Refused since the start: ", TextFormat.counts(swarm.refusals())));
+                "Conditions for a forced recovery:\n", lines(swarm.force().conditions(), HealText::formatCondition)));
+        text.append("Forced recoveries: " + swarm.force().attempts() + " consecutive; " + formatLastForce(swarm.force(), now) + "\n");
+        text.append(lineIfPresent("Actions blocked since the agent started: ", TextFormat.counts(swarm.refusals())));
 
         swarm.membership().leader().ifPresent(leader -> text.append("Leader: " + leader + "\n"));
         text.append(lines(swarm.membership().managers(), manager -> "Manager: " + formatManager(manager)));
-        text.append(formatFaultTolerance(Stream.of(swarm)));
-        report.repairs().ifPresent(repairs -> text.append(prefixIfPresent("Repairs:\n", formatRulePlans(repairs))));
+        SwarmSummary.faultTolerance(Stream.of(swarm)).ifPresent(spare -> text.append(formatFaultTolerance(spare)));
+        report.repairs().ifPresent(repairs -> text.append(prefixIfPresent("Repairs:\n", formatRulePlans(repairs, clock))));
 
         return text.toString();
     }
 
-    static String formatState(SwarmReport swarm) {
-        return swarm.lastPoll().state().map(SwarmState::toString).orElse("not checked yet");
-    }
-
-    /** Returns a line on how many managers may fail. The most pessimistic report counts, because others may be stale. */
-    static String formatFaultTolerance(Stream<SwarmReport> reports) {
-        Optional<Integer> spareManagers = reports.map(SwarmReport::membership)
-                .filter(membership -> membership.leader().isPresent()
-                        && !membership.managers().isEmpty())
-                .map(membership -> membership.quorum().spareVotes())
-                .min(Integer::compare);
-        if (spareManagers.isEmpty()) {
-            return "";
-        }
-        if (spareManagers.get() > 0) {
-            return "  managers that may fail: " + spareManagers.get() + "\n";
-        }
-        return "  no manager may fail: the next loss stops the Swarm\n";
+    static String formatFaultTolerance(int managers) {
+        return "Fault tolerance: " + managers + (managers == 1 ? " manager" : " managers")
+                + (managers == 0 ? " (one more failure loses the quorum)" : "") + "\n";
     }
 
     /** Returns a line for each rule that acts, waits or refuses. */
-    private static String formatRulePlans(RepairReport repairs) {
+    private static String formatRulePlans(RepairReport repairs, Clock clock) {
         StringBuilder text = new StringBuilder();
         for (RepairReport.RuleStatus rule : repairs.rules()) {
             if (!rule.decision().isIdle()) {
                 text.append("  " + rule.name() + ": " + formatPlan(rule.decision()) + "\n");
-                rule.decision().waitingUntil().ifPresent(until -> text.append("    until: " + utc(until) + "\n"));
+                rule.decision().waitingUntil().ifPresent(until -> text.append("    until: " + TextFormat.localTime(until, clock) + "\n"));
             }
         }
         return text.toString();
@@ -93,18 +80,18 @@ final class HealText {
             return "";
         }
         Instant polledAt = swarm.lastPoll().observedAt().orElseThrow();
-        return "  this may be out of date: Docker was last read " + formatAge(polledAt, now) + " ago\n";
+        return "  This may be out of date: Docker last responded " + formatAge(polledAt, now) + " ago.\n";
     }
 
     private static String formatLastForce(ForceStatus force, Instant now) {
         return force.lastForce()
-                .map(last -> "the last one " + formatAge(last.at(), now) + " ago: "
+                .map(last -> "the last one was " + formatAge(last.at(), now) + " ago: "
                         + last.result().label())
                 .orElse("none on record");
     }
 
     private static String formatCondition(ForceStatus.ConditionStatus condition) {
-        String objection = condition.objection().map(text -> " Now: " + text).orElse("");
+        String objection = condition.objection().map(text -> " Currently: " + text).orElse("");
         return (condition.holds() ? "  yes  " : "  no   ") + condition.text() + objection;
     }
 

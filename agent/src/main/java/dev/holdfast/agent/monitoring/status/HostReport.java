@@ -25,6 +25,7 @@ import java.util.Optional;
  * @param problems the host's problems, with effects nested under their causes
  * @param swarm the Swarm from this host's point of view; empty if Swarm monitoring is off
  * @param repairs the healer's routine repairs; empty if Swarm monitoring is off
+ * @param serviceList the Swarm's services; empty on a worker, and in a report to an agent that has not asked for them
  * @param alerts the delivery statistics of alert messages; optional in a report from another host
  * @param settings the effective values of the cluster-wide settings
  * @param maintenance whether an operator has taken the host out of service
@@ -43,6 +44,7 @@ public record HostReport(
         Optional<SwarmReport> swarm,
 
         @JsonInclude(NON_ABSENT) Optional<RepairReport> repairs,
+        @JsonInclude(NON_ABSENT) Optional<ServiceList> serviceList,
         PeersStatus peers,
         Optional<AlertStatus> alerts,
         List<SettingStatus> settings,
@@ -64,20 +66,42 @@ public record HostReport(
 
     /** Creates this host's report from a snapshot of its agent. */
     public static HostReport of(AgentStatus status, Network network) {
+        List<Finding> problems = RootCauses.group(HostFindings.of(status));
         return new HostReport(
                 status.node(),
                 status.version(),
-                RootCauses.group(HostFindings.of(status)),
+                problems,
                 new Config(status.configuration().file()),
                 VrrpReport.of(status),
                 status.healing().map(SwarmReport::of),
                 status.healing().map(RepairReport::of),
+                status.healing().flatMap(healer -> ServiceList.of(healer.round().world(), problems)),
                 status.peers(),
                 Optional.of(status.alerts()),
                 status.settings(),
                 status.plannedWork().inMaintenance(),
                 status.linkDown(),
                 Optional.of(status.process()),
+                network);
+    }
+
+    /** Returns a copy without the list of services, which is the largest part of a report from a busy Swarm. */
+    public HostReport withoutServiceList() {
+        return new HostReport(
+                node,
+                version,
+                problems,
+                config,
+                vrrp,
+                swarm,
+                repairs,
+                /* serviceList= */ Optional.empty(),
+                peers,
+                alerts,
+                settings,
+                maintenance,
+                linkDown,
+                process,
                 network);
     }
 

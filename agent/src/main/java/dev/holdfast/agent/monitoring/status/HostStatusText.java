@@ -31,7 +31,7 @@ public final class HostStatusText {
         VrrpReport vrrp = report.vrrp();
         StringBuilder text = new StringBuilder(report.node() + ": holdfast " + report.version() + "\n\n");
         text.append(table(
-                List.of("INSTANCE", "STATE", "SINCE", "PRIORITY", "INTERFACE", "VRID", "ADDRESSES", "MASTER"),
+                List.of("INSTANCE", "STATE", "SINCE", "PRIORITY", "INTERFACE", "VRID", "VIPS", "MASTER"),
                 vrrp.instances().stream().map(instance -> instanceRow(instance, clock))));
         if (!vrrp.groups().isEmpty()) {
             Stream<List<String>> rows = vrrp.groups().stream().map(group -> groupRow(group, clock));
@@ -39,31 +39,31 @@ public final class HostStatusText {
         }
         text.append(formatServiceAddresses(report));
         vrrp.startsAt()
-                .ifPresent(time -> text.append("\nAll instances only listen until " + TextFormat.localTime(time, clock)
+                .ifPresent(time -> text.append("\nNo instance becomes MASTER before " + TextFormat.localTime(time, clock)
                         + " (startup-delay)\n"));
         text.append(prefixIfPresent("\n", TextFormat.findings(report.problems())));
         vrrp.instances().forEach(instance -> text.append(formatDetails(instance)));
         vrrp.strayRejects()
                 .forEach((interfaceName, reasons) -> text.append(lineIfPresent(
-                        "\n" + interfaceName + ": refused adverts that belong to no instance here: ",
+                        "\n" + interfaceName + ": rejected advertisements that match no instance on this host: ",
                         counts(reasons))));
 
         text.append("\n");
-        text.append(HealText.formatStatus(report, clock.instant()));
+        text.append(HealText.formatStatus(report, clock));
         if (report.peers().enabled()) {
             text.append(formatPeers(report.peers()));
         }
         return text.toString();
     }
 
-    /** Returns a blank line and a table of the addresses that follow a service, or nothing if there are none. */
+    /** Returns a blank line and a table of the service VIPs, or nothing if there are none. */
     static String formatServiceAddresses(HostReport report) {
         List<ServiceAddress> addresses = report.vrrp().serviceAddresses();
         if (addresses.isEmpty()) {
             return "";
         }
         Stream<List<String>> rows = addresses.stream().map(HostStatusText::serviceAddressRow);
-        return "\n" + table(List.of("ADDRESS", "SERVICE", "HOST", "READY"), rows);
+        return "\n" + table(List.of("SERVICE VIP", "SERVICE", "OWNER", "READY ON"), rows);
     }
 
     private static List<String> serviceAddressRow(ServiceAddress address) {
@@ -104,11 +104,11 @@ public final class HostStatusText {
     }
 
     private static String formatDetails(InstanceReport instance) {
-        StringBuilder text = new StringBuilder("\n" + instance.name() + ", last change: " + instance.reason() + "\n");
+        StringBuilder text = new StringBuilder("\n" + instance.name() + ", last transition: " + instance.reason() + "\n");
         text.append(lines(instance.faults(), fault -> "  fault: " + fault));
 
         text.append(lineIfPresent(
-                "  adverts refused since the start, by reason: ",
+                "  advertisements rejected since the agent started: ",
                 counts(instance.adverts().rejected())));
         for (InstanceReport.Tracker tracker : instance.trackers()) {
             text.append("  " + tracker.kind().label() + " " + tracker.name() + ": " + tracker.state()
@@ -118,14 +118,14 @@ public final class HostStatusText {
     }
 
     private static String formatPeers(PeersStatus peers) {
-        String members = peers.configured() == 0 ? "no agent is named" : "agents named: " + peers.configured();
+        String members = peers.configured() == 0 ? "no members yet" : "members: " + peers.configured();
         StringBuilder text = new StringBuilder("\nPeers: " + peers.detail() + "; " + members + "\n");
         if (!peers.agents().isEmpty()) {
             text.append(table(
-                    List.of("  AGENT", "ADDRESS", "COUNTS", "HEARD", "VRRP", "SWARM", "CONNECTION"),
+                    List.of("  AGENT", "ADDRESS", "MEMBER", "LAST SEEN", "VRRP", "SWARM", "CONNECTION"),
                     peers.agents().stream().map(HostStatusText::peerRow)));
         }
-        return text + lineIfPresent("  refused: ", counts(peers.refused()));
+        return text + lineIfPresent("  rejected: ", counts(peers.refused()));
     }
 
     private static List<String> peerRow(PeersStatus.Peer peer) {

@@ -10,11 +10,11 @@ public enum HttpRefusal implements LabelledEnum {
     /** The connection limit is reached, and the client's network has the most connections. */
     TOO_MANY_CONNECTIONS("too many connections are open"),
     /** The client read the response too slowly, so the server closed the connection. */
-    SLOW_READER("the answer was read too slowly"),
+    SLOW_READER("the client read the response too slowly"),
     /** The Host header has a name that may belong to a web site, as in a DNS rebinding attack. */
     UNKNOWN_HOST(
-            "Holdfast does not answer under this name, as a protection against DNS rebinding. Use the host's IP address."
-                    + " Or add the name to holdfast.http.allowed-hosts in holdfast.conf, and run: sudo holdfast reload");
+            "Holdfast rejects requests for this host name, to protect against DNS rebinding. Use the host's IP address,"
+                    + " or add the name to holdfast.http.allowed-hosts in holdfast.conf and run: sudo holdfast reload");
 
     private final String text;
 

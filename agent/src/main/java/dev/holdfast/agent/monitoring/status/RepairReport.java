@@ -17,8 +17,9 @@ import java.util.stream.Stream;
  *
  * @param rules the current decision of each rule
  * @param holds why nodes should be paused or drained now, as this host sees it; empty unless it is a manager with a leader
+ * @param recovery the progress of the quorum recovery that this host is performing, if any
  */
-public record RepairReport(List<RuleStatus> rules, List<HoldStatus> holds) {
+public record RepairReport(List<RuleStatus> rules, List<HoldStatus> holds, Optional<RecoveryReport> recovery) {
 
     /**
      * A {@link Hold} on a node.
@@ -39,7 +40,7 @@ public record RepairReport(List<RuleStatus> rules, List<HoldStatus> holds) {
                 .map(rule -> new RuleStatus(
                         rule.label(), PlanReport.of(healer.round().plan(rule))))
                 .toList();
-        return new RepairReport(rules, holds(healer.round().world()));
+        return new RepairReport(rules, holds(healer.round().world()), RecoveryReport.of(healer.round()));
     }
 
     private static List<HoldStatus> holds(World world) {

@@ -1,9 +1,13 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.Reachability;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.world.World;
@@ -30,8 +34,41 @@ public record SwarmMembership(
         Optional<String> leader) {
     private static final int MAX_NODES = 100;
 
-    /** A node as {@code docker node inspect} identifies it, and whether the leader gets its heartbeats. */
-    public record Node(String id, Optional<String> hostname, Optional<String> address, boolean ready) {}
+    /**
+     * A node as {@code docker node inspect} describes it.
+     *
+     * @param ready whether the leader receives its heartbeats
+     * @param availability the availability in effect, whether an operator or Holdfast has set it
+     * @param onHold whether Holdfast has paused or drained the node
+     */
+    public record Node(
+            String id,
+            Optional<String> hostname,
+            Optional<String> address,
+            boolean ready,
+            Optional<NodeState> state,
+            Optional<NodeRole> role,
+            Optional<Availability> availability,
+            boolean onHold) {
+
+        /** Creates a node of which only the identity and the reachability are known. */
+        public Node(String id, Optional<String> hostname, Optional<String> address, boolean ready) {
+            this(id, hostname, address, ready, Optional.empty(), Optional.empty(), Optional.empty(), false);
+        }
+
+        static Node of(SwarmNode node) {
+            Availability unlessDrained = node.isPausedByHoldfast() ? Availability.PAUSE : node.availability();
+            return new Node(
+                    node.id(),
+                    node.hostname(),
+                    node.hostAddress(),
+                    node.isReady(),
+                    Optional.of(node.state()),
+                    Optional.of(node.role()),
+                    Optional.of(node.isDrained() ? Availability.DRAIN : unlessDrained),
+                    node.isCordoned());
+        }
+    }
 
     /** The serializable form of a {@link Manager}, with its Raft endpoint as {@code host:port}. */
     public record ManagerStatus(
@@ -71,7 +108,7 @@ public record SwarmMembership(
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
         List<Node> nodes = snapshot.map(SwarmSnapshot::nodes).orElse(List.of()).stream()
                 .limit(MAX_NODES)
-                .map(node -> new Node(node.id(), node.hostname(), node.hostAddress(), node.isReady()))
+                .map(Node::of)
                 .toList();
         return new SwarmMembership(
                 snapshot.flatMap(SwarmSnapshot::nodeId),

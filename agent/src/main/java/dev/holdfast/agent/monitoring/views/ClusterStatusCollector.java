@@ -7,12 +7,15 @@ import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.PlannedWork;
 import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
+import dev.holdfast.agent.monitoring.status.ServiceList;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.stream.Gatherers;
 
@@ -45,14 +48,35 @@ public final class ClusterStatusCollector {
      * Returns one entry for each peer, in the same order.
      *
      * @param instances the number of VRRP instances on this host, as an estimate for each peer
+     * @param ownServices the services as this host knows them
      */
-    List<Agent> collect(int instances, List<PeersStatus.Peer> peers, PlannedWork planned) {
+    List<Agent> collect(int instances, Optional<ServiceList> ownServices, List<PeersStatus.Peer> peers, PlannedWork planned) {
         boolean brief =
                 peers.size() > MAX_HOSTS_FOR_FULL_STATUS || peers.size() * instances > MAX_INSTANCES_FOR_FULL_STATUS;
-        PeerRequest request = new PeerRequest.Status(brief);
+        Optional<PeersStatus.Peer> serviceSource = selectServiceSource(ownServices, peers);
         return peers.stream()
-                .gather(Gatherers.mapConcurrent(peers.size() + 1, peer -> requestStatus(peer, request, planned)))
+                .gather(Gatherers.mapConcurrent(peers.size() + 1, peer -> requestStatus(peer, new PeerRequest.Status(brief, serviceSource.equals(Optional.of(peer))), planned)))
                 .toList();
+    }
+
+    /**
+     * Selects the one peer that is asked for its list of services. That list can be large, so no peer is asked unless
+     * it knows more than this host.
+     */
+    private static Optional<PeersStatus.Peer> selectServiceSource(
+            Optional<ServiceList> ownServices, List<PeersStatus.Peer> peers) {
+        if (ownServices.filter(ServiceList::current).isPresent()) {
+            return Optional.empty();
+        }
+        List<SwarmState> preferred = ownServices.isPresent()
+                ? List.of(SwarmState.HAS_LEADER)
+                : List.of(SwarmState.HAS_LEADER, SwarmState.NO_LEADER, SwarmState.ELECTING, SwarmState.DOCKER_DOWN);
+        return preferred.stream()
+                .flatMap(state -> peers.stream()
+                        .filter(peer -> peer.connected()
+                                && peer.isReporting()
+                                && peer.swarmState().equals(Optional.of(state))))
+                .findFirst();
     }
 
     private Agent requestStatus(PeersStatus.Peer peer, PeerRequest request, PlannedWork planned) {

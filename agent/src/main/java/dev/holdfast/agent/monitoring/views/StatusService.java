@@ -75,9 +75,11 @@ public final class StatusService {
         if (status.isEmpty()) {
             return Optional.empty();
         }
-        ClusterReport.Agent local = ClusterReport.Agent.local(Optional.of(toReport(status.get())));
+        HostReport report = toReport(status.get());
+        ClusterReport.Agent local = ClusterReport.Agent.local(Optional.of(report));
         List<ClusterReport.Agent> peers = collector.collect(
                 status.get().instances().size(),
+                report.serviceList(),
                 expectedPeers(status.get()),
                 status.get().plannedWork());
         List<ClusterReport.Agent> agents =
@@ -107,7 +109,8 @@ public final class StatusService {
         if (report.isEmpty()) {
             return new PeerReply.NoAnswer("its event loop is not responding");
         }
-        String json = request.brief() ? ReportCodec.writeBrief(report.get()) : JsonCodec.write(report.get());
+        HostReport wanted = request.services() ? report.get() : report.get().withoutServiceList();
+        String json = request.brief() ? ReportCodec.writeBrief(wanted) : JsonCodec.write(wanted);
         return new PeerReply.Status(new PeerReply.Document(json), Instant.now().getEpochSecond());
     }
 

@@ -59,7 +59,7 @@ final class SampleMessages {
                 new PeerRequest.Leaving(),
                 new PeerRequest.HandedOver(),
                 new PeerRequest.BackInService(),
-                new PeerRequest.Status(/* brief= */ true),
+                new PeerRequest.Status(/* brief= */ true, /* services= */ true),
                 new PeerRequest.Probe(HOST_ADDRESS, "10.0.0.2", /* token= */ 42, /* round= */ 1, List.of("packet-id")),
                 new PeerRequest.Reach(MANAGER),
                 new PeerRequest.Standing("node-1"),

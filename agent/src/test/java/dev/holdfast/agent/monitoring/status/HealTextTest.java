@@ -2,7 +2,9 @@ package dev.holdfast.agent.monitoring.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Clock;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,16 +14,16 @@ class HealTextTest {
     @ParameterizedTest
     @CsvSource({
         // The age of the poll in seconds (it is stale from 12), and the expected second line.
-        "11, Role: MASTER",
-        "12, '  this may be out of date: Docker was last read 12 s ago'",
+        "11, VRRP role: MASTER",
+        "12, '  This may be out of date: Docker last responded 12 s ago.'",
         // The clock was set back.
-        "-60, Role: MASTER"
+        "-60, VRRP role: MASTER"
     })
     void warnsBelowTheStateIfLastPollIsStale(int ageSeconds, String secondLine) {
         HostReport report = reportOf("""
                 {"enabled": true, "master": true, "state": "HAS_LEADER", "observedAt": "1970-01-01T00:00:00Z"}""");
 
-        String text = HealText.formatStatus(report, Instant.EPOCH.plusSeconds(ageSeconds));
+        String text = HealText.formatStatus(report, Clock.fixed(Instant.EPOCH.plusSeconds(ageSeconds), ZoneOffset.UTC));
 
         assertThat(text.lines()).startsWith("Swarm: HAS_LEADER", secondLine);
     }
@@ -31,7 +33,7 @@ class HealTextTest {
         HostReport report = reportOf("""
                 {"enabled": true, "plan": "new-action", "reason": "new-reason", "explanation": "something new"}""");
 
-        assertThat(HealText.formatStatus(report, Instant.EPOCH)).contains("Now: unknown [unknown]: something new");
+        assertThat(HealText.formatStatus(report, Clock.systemUTC())).contains("Recovery decision: unknown [unknown]: something new");
     }
 
     private static HostReport reportOf(String swarmJson) {

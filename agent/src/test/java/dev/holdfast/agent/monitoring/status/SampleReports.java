@@ -6,6 +6,8 @@ import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealMode;
@@ -42,6 +44,7 @@ final class SampleReports {
                 vrrp(),
                 Optional.of(swarm()),
                 Optional.of(repairs()),
+                Optional.of(serviceList()),
                 peers(),
                 Optional.of(new AlertStatus(
                         List.of("alerts.url"),
@@ -85,6 +88,7 @@ final class SampleReports {
                 List.of(ClusterReport.Agent.local(Optional.empty()), responding, unreachable),
                 List.of(problem()),
                 List.of(holder),
+                Optional.of(serviceList()),
                 TIME);
     }
 
@@ -210,7 +214,7 @@ final class SampleReports {
                 new StateVersion(/* epoch= */ 2, /* index= */ 345),
                 List.of(manager),
                 List.of(new SwarmMembership.Node(
-                        "n1", Optional.of("cube01"), Optional.of("10.0.0.1"), /* ready= */ true)),
+                        "n1", Optional.of("cube01"), Optional.of("10.0.0.1"), /* ready= */ true, Optional.of(NodeState.READY), Optional.of(NodeRole.MANAGER), Optional.of(Availability.DRAIN), /* onHold= */ true)),
                 Optional.of("cube01 (10.0.0.1:2377)"));
     }
 
@@ -218,7 +222,23 @@ final class SampleReports {
         return new RepairReport(
                 List.of(new RepairReport.RuleStatus("rejoin", plan("would-leave"))),
                 List.of(new RepairReport.HoldStatus(
-                        "cube02", Reason.OLD_TASKS_RUNNING, Availability.PAUSE, Optional.of(290L))));
+                        "cube02", Reason.OLD_TASKS_RUNNING, Availability.PAUSE, Optional.of(290L))),
+                Optional.of(new RecoveryReport(
+                        /* forced= */ true,
+                        List.of(new RecoveryReport.Step(
+                                "Restart Docker", RecoveryReport.State.RUNNING, Optional.of("A detail."))))));
+    }
+
+    private static ServiceList serviceList() {
+        var service = new ServiceList.Service(
+                "db",
+                ServiceList.State.DEGRADED,
+                /* running= */ Optional.of(1),
+                /* desired= */ Optional.of(2),
+                List.of("cube01"),
+                Optional.of(ServiceList.Pinning.PINNED),
+                List.of("cube01", "cube02"));
+        return new ServiceList(/* current= */ true, List.of(service), /* omitted= */ 0);
     }
 
     private static PeersStatus peers() {

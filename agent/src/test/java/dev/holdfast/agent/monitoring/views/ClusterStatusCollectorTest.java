@@ -41,7 +41,7 @@ class ClusterStatusCollectorTest {
                 new PeerReply.Document(status), Instant.now().getEpochSecond() + 600));
         assertThat(message).hasSizeLessThan(PeerLimits.DEFAULT.maxFrameBytes());
         List<ClusterReport.Agent> others = new ClusterStatusCollector((_, _) -> decode(message))
-                .collect(1, List.of(peers), new PlannedWork(/* inMaintenance= */ false, List.of(), Set.of()));
+                .collect(1, Optional.empty(), List.of(peers), new PlannedWork(/* inMaintenance= */ false, List.of(), Set.of()));
         var local = ClusterReport.Agent.local(
                 Optional.of(Reports.read(Reports.withHostDefaults(Reports.parse("{}")), HostReport.class)));
         return (ObjectNode) JsonCodec.toTree(ClusterReport.of(

@@ -29,8 +29,9 @@ public sealed interface PeerRequest {
      * Requests the peer's status for display. The reply is {@link PeerReply.Status}.
      *
      * @param brief whether to return only the fields that the cluster overview needs
+     * @param services whether to include the list of the Swarm's services
      */
-    record Status(boolean brief) implements PeerRequest {}
+    record Status(boolean brief, boolean services) implements PeerRequest {}
 
     /**
      * Runs one round of {@code holdfast doctor}'s network test. The reply is {@link PeerReply.Probed}.

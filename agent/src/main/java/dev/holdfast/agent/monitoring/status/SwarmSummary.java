@@ -1,0 +1,124 @@
+package dev.holdfast.agent.monitoring.status;
+
+import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
+import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The state of the Swarm as a whole, for the status page and {@code holdfast status}.
+ *
+ * @param source the host whose view this is
+ * @param description the state of the Swarm on that host, in words
+ * @param leader the leader's name and address, if there is a leader
+ * @param faultTolerance the number of managers that can fail without a loss of quorum; empty if that is not known
+ * @param warning why the leader and the nodes' states may be out of date
+ * @param recovery the quorum recovery that is in progress, if any
+ */
+public record SwarmSummary(
+        String source,
+        String description,
+        Optional<String> leader,
+        Optional<Integer> faultTolerance,
+        Optional<String> warning,
+        Optional<RunningRecovery> recovery) {
+
+    /** A quorum recovery, and the host that performs it. */
+    public record RunningRecovery(String host, List<RecoveryReport.Step> steps) {}
+
+    /** Summarizes the hosts' reports. Returns empty if none of the hosts is in a Swarm. */
+    static Optional<SwarmSummary> of(Presence presence) {
+        return selectSource(presence.agents(), presence.now()).map(source -> {
+            SwarmReport swarm = source.swarm().orElseThrow();
+            Optional<String> leader = swarm.membership().leader();
+            Optional<String> warning = leader.flatMap(_ -> findWarning(source, presence));
+            return new SwarmSummary(
+                    source.name(),
+                    swarm.lastPoll().state().map(SwarmSummary::describe).orElse("not checked yet"),
+                    leader,
+                    faultTolerance(presence.views()).filter(_ -> leader.isPresent() && warning.isEmpty()),
+                    warning,
+                    findRecovery(presence));
+        });
+    }
+
+    static String describe(SwarmState state) {
+        return switch (state) {
+            case HAS_LEADER -> "has a leader";
+            case NO_LEADER -> "no leader";
+            case ELECTING -> "electing a leader";
+            case DOCKER_DOWN -> "Docker is not responding";
+            case LOCKED -> "locked by autolock";
+            case BROKEN -> "Swarm mode has failed to start";
+            case WORKER -> "no report from a manager";
+            case STARTING -> "Docker is starting";
+            case INACTIVE -> "not in a Swarm";
+        };
+    }
+
+    /** Returns how many managers can fail. The most pessimistic report counts, because the others may be stale. */
+    static Optional<Integer> faultTolerance(Stream<SwarmReport> reports) {
+        return reports.map(SwarmReport::membership)
+                .filter(membership -> membership.leader().isPresent()
+                        && !membership.managers().isEmpty())
+                .map(SwarmMembership::quorum)
+                .map(Quorum::spareVotes)
+                .min(Integer::compare)
+                .map(spare -> Math.max(0, spare));
+    }
+
+    /** Prefers a reliable view, and then that of the MASTER, which is responsible for recovery. */
+    private static Optional<Agent> selectSource(List<Agent> agents, Instant now) {
+        return agents.stream()
+                .filter(agent -> agent.swarm()
+                        .filter(swarm -> !swarm.is(SwarmState.INACTIVE))
+                        .isPresent())
+                // True sorts after false.
+                .max(Comparator.comparing((Agent agent) -> hasReliableView(agent, now))
+                        .thenComparing(agent -> !agent.swarm().orElseThrow().is(SwarmState.DOCKER_DOWN))
+                        .thenComparing(agent -> agent.swarm().orElseThrow().isResponsible()));
+    }
+
+    private static boolean hasReliableView(Agent agent, Instant now) {
+        SwarmReport swarm = agent.swarm().orElseThrow();
+        boolean namesStaleLeader =
+                swarm.membership().leader().isPresent() && agent.freshSwarm(now).isEmpty();
+        // A worker does not know the leader.
+        return !swarm.is(SwarmState.WORKER) && !namesStaleLeader;
+    }
+
+    private static Optional<String> findWarning(Agent source, Presence presence) {
+        List<Agent> doubtful = presence.agents().stream()
+                .filter(agent -> presence.lost().contains(agent)
+                        || agent.swarm()
+                                .filter(own -> own.is(SwarmState.DOCKER_DOWN))
+                                .isPresent())
+                .filter(source.swarm().orElseThrow().membership()::reaches)
+                .toList();
+        if (!doubtful.isEmpty()) {
+            return Optional.of("This may be out of date: there is no response from " + Presence.names(doubtful)
+                    + ", and Docker takes up to 45 s to notice a lost node.");
+        }
+        return source.freshSwarm(presence.now()).isPresent()
+                ? Optional.empty()
+                : Optional.of("This may be out of date: Docker on " + source.name() + " is slow to respond.");
+    }
+
+    private static Optional<RunningRecovery> findRecovery(Presence presence) {
+        // A manager that is merely isolated from a leader also runs the safety checks, but that is not a recovery.
+        return presence.agents().stream()
+                .filter(agent ->
+                        recoveryOf(agent).filter(RecoveryReport::forced).isPresent())
+                .findFirst()
+                .or(() -> presence.findHealer().filter(_ -> !presence.hasLeader()))
+                .flatMap(agent -> recoveryOf(agent).map(report -> new RunningRecovery(agent.name(), report.steps())));
+    }
+
+    private static Optional<RecoveryReport> recoveryOf(Agent agent) {
+        return agent.status().flatMap(HostReport::repairs).flatMap(RepairReport::recovery);
+    }
+}
