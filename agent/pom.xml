@@ -116,6 +116,13 @@
           <exclude>dev/holdfast/agent/monitoring/status/version</exclude>
         </excludes>
       </resource>
+      <resource>
+        <directory>../docs</directory>
+        <targetPath>dev/holdfast/agent/api/http</targetPath>
+        <includes>
+          <include>runbooks.md</include>
+        </includes>
+      </resource>
     </resources>
     <plugins>
       <plugin>

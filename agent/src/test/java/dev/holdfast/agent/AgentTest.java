@@ -118,7 +118,7 @@ class AgentTest {
                         "    Clients may reach either of them. The other device has the MAC address 02:00:00:00:00:07.\n",
                         "    Signed VRRP advertisements show that the clock of 10.0.0.61 is 3600 s behind this host's, or old advertisements are"
                                 + " being replayed.\n",
-                        "  adverts refused since the start, by reason: auth_data 3\n");
+                        "  advertisements rejected since the agent started: auth_data 3\n");
         assertThat(status.at("/swarm/enabled").asBoolean()).isFalse();
         assertThat(status.toString()).doesNotContain("s3cret");
     }
@@ -197,7 +197,7 @@ class AgentTest {
     void showsEndOfStartupDelayInStatus() throws Exception {
         engine.get().startsAt = Optional.of(Instant.parse("2026-01-02T03:05:00.5Z"));
         assertThat(HostStatusText.format(Reports.read(fetchStatus(), HostReport.class), Clock.systemUTC()))
-                .containsPattern("All instances only listen until 2026-01-0. ..:05:00 \\(startup-delay\\)\n");
+                .containsPattern("No instance becomes MASTER before 2026-01-0. ..:05:00 \\(startup-delay\\)\n");
     }
 
     @Test

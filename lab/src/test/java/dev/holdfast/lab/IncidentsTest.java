@@ -89,7 +89,7 @@ class IncidentsTest {
         }
         // Longer than an agent that has just started waits for a host.
         assertQuiet(Duration.ofSeconds(150));
-        assertThat(agents.getLast().command("status", "--check")).contains("m1 is away, and expected back");
+        assertThat(agents.getLast().command("status", "--check")).containsPattern("m1 .* offline .*expected to return");
         engine.relaunch(lab);
         engine.awaitReady();
         agent.restart();

@@ -200,10 +200,10 @@ class JoinTest {
         lab.awaitSoleHolder(b.host(), Router.VIP, LIMIT);
         a.command("reload");
         assertThat(a.vrrpState(Router.INSTANCE)).isEqualTo("FAULT");
-        assertThat(b.command("status")).contains("in maintenance").doesNotContain("warning", "error");
+        assertThat(b.command("status")).contains("to end maintenance mode").doesNotContain("warning", "error");
         a.terminate();
         assertThat(b.command("status", "--check"))
-                .contains("in maintenance, not responding")
+                .containsPattern(" maintenance +(?! |to end)")
                 .doesNotContain("warning");
 
         a.restart();

@@ -40,7 +40,7 @@ class ManyAgentsTest {
                     SOON,
                     () -> first.command("status")
                             .lines()
-                            .filter(line -> line.contains("BACKUP of"))
+                            .filter(line -> line.contains(" BACKUP"))
                             .count(),
                     (long) count);
             Await.untilEqual(

@@ -45,8 +45,8 @@ class OperatorTest {
         for (AgentProcess agent : List.of(agentA, agentB)) {
             assertThat(agent.command("status"))
                     .containsPattern("(?m)^10\\.77\\.0\\.100 +a +\\d+ s ago .* +b$")
-                    .containsPattern("(?m)^a .* MASTER of VI_1$")
-                    .containsPattern("(?m)^b .* BACKUP of VI_1$");
+                    .containsPattern("(?m)^a .* MASTER\\b")
+                    .containsPattern("(?m)^b .* BACKUP\\b");
         }
         agentB.command("set", "policy", "observe");
         Command.Output needless = agentB.tryCommand("heal", "now", "--yes");
@@ -61,7 +61,7 @@ class OperatorTest {
                 LIMIT,
                 () -> agentB.command("status", "localhost").contains("would force"));
         assertThat(agentB.command("status", "localhost"))
-                .contains("Role: MASTER", "Policy: observe", "To do: Enable automatic recovery");
+                .contains("VRRP role: MASTER", "Policy: observe", "Action: Enable automatic recovery");
         assertThat(agentB.tryCommand("heal", "now").ok())
                 .as("an order without a yes")
                 .isFalse();

@@ -25,6 +25,8 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,6 +82,7 @@ class StatusPageStatesTest {
     void rendersEachStateAtAnyWidth(@TempDir Path folder) throws Exception {
 
         Config states = ConfigFactory.parseResources(getClass(), "page-states.conf")
+                .withFallback(hundredServices())
                 .resolve()
                 .getConfig("states");
         States feed = new States();
@@ -101,6 +104,9 @@ class StatusPageStatesTest {
                     return says.stream().allMatch(text::contains);
                 });
                 assertThat(text(browser)).as(name).doesNotContain("rpc error", "undefined", "NaN", "[object");
+                assertThat(browser.evaluate("document.querySelectorAll('img').length"))
+                        .as(name + " shows untrusted names as text")
+                        .isEqualTo("0");
                 for (int width : new int[] {390, 1440}) {
                     for (String scheme : List.of("light", "dark")) {
                         browser.look(width, scheme);
@@ -115,6 +121,13 @@ class StatusPageStatesTest {
             }
             assertThat(browser.complaints()).isEmpty();
         }
+    }
+
+    private static Config hundredServices() {
+        return ConfigFactory.parseString(IntStream.range(0, 100)
+                .mapToObj(i -> "{ name = stack%d_service%d, state = %s, running = %d, desired = 2, hosts = [cube0%d] }"
+                        .formatted(i / 10, i % 10, i == 77 ? "degraded" : "running", i == 77 ? 1 : 2, 1 + i % 3))
+                .collect(Collectors.joining(",", "hundred-services = [", "]")));
     }
 
     private static String text(Browser browser) {

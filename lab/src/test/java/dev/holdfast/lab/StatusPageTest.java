@@ -42,8 +42,8 @@ class StatusPageTest {
         Browser browser = Browser.start(viewer);
         lab.closeWithLab(browser);
         browser.open("http://" + Router.VIP + ":9651/");
-        awaitText(browser, "#self", "seen from a");
-        awaitText(browser, "#live", "live");
+        awaitText(browser, "#self", "on a");
+        awaitText(browser, "#live", "Live");
 
         VipWatch watch = lab.watch(Router.VIP);
         Instant cut = Instant.now();
@@ -52,8 +52,8 @@ class StatusPageTest {
         Await.until(
                 "the page to be live from b",
                 Duration.ofSeconds(2),
-                () -> browser.text("#self").startsWith("seen from b")
-                        && browser.text("#live").equals("live"));
+                () -> browser.text("#self").startsWith("on b")
+                        && browser.text("#live").equals("Live"));
     }
 
     @Test
@@ -78,9 +78,10 @@ class StatusPageTest {
         browser.look(1280, "light");
         browser.open("http://" + b.address() + ":9651/");
 
-        awaitText(browser, "#answer", "10.77.0.100 is on a.", "b is next.");
-        awaitText(browser, "#hosts", "priority 80 = 100 \u2212 20", "script spare is down, \u221220");
-        awaitText(browser, "#live", "live");
+        awaitText(browser, "#said", "VIP owner: a");
+        awaitText(browser, "#overview", "VIP 10.77.0.100", "Next in line: b");
+        awaitText(browser, "#hosts", "80 (100 \u2212 20)", "Script spare is down");
+        awaitText(browser, "#live", "Live");
         awaitText(browser, "#hosts", EVIL);
         awaitText(browser, "#timeline", EVIL);
         assertThat(browser.evaluate("document.querySelectorAll('img').length")).isEqualTo("0");
@@ -88,22 +89,23 @@ class StatusPageTest {
 
         // The page stays open: what happens comes to it.
         a.link().cut();
-        awaitText(browser, "#answer", "10.77.0.100 is on b.", "b takes 10.77.0.100 from a", "The address moved in 0.");
+        awaitText(browser, "#said", "VIP owner: b");
+        awaitText(browser, "#timeline", "b takes 10.77.0.100 from a", "The address moved in 0.");
         awaitText(browser, "#timeline", "a is down");
         browser.look(390, "dark");
         assertThat(browser.evaluate("document.documentElement.scrollWidth <= innerWidth"))
                 .as("nothing is cut off at a phone's width")
                 .isEqualTo("true");
         a.link().restore();
-        awaitText(browser, "#answer", "10.77.0.100 is on a.");
+        awaitText(browser, "#said", "VIP owner: a");
 
         // The agent that serves the page goes and comes back; nobody has to load it again.
         assertThat(agentB.terminate()).isZero();
-        awaitText(browser, "#lost", "No news since");
+        awaitText(browser, "#lost", "Connection lost at");
         agentB.restart();
-        awaitText(browser, "#answer", "10.77.0.100 is on a.");
+        awaitText(browser, "#said", "VIP owner: a");
         Await.until(
-                "the page to be live again", SOON, () -> browser.text("#live").equals("live"));
+                "the page to be live again", SOON, () -> browser.text("#live").equals("Live"));
         assertThat(browser.complaints()).isEmpty();
     }
 }

@@ -234,13 +234,13 @@ class StatusAndHealCommandsTest {
         assertThat(out.toString())
                 .contains(
                         "Swarm: NO_LEADER for ",
-                        "Role: MASTER\n",
+                        "VRRP role: MASTER\n",
                         "Policy: observe\n",
-                        "Now: would force [quorum-lost]: new cluster\n",
-                        "To do: Enable automatic recovery with sudo holdfast set policy guarded",
-                        "Forces: 1 in a row; the last one ",
-                        "Refused since the start: witness-unreachable 2\n",
-                        "Repairs:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n");
+                        "Recovery decision: would force [quorum-lost]: new cluster\n",
+                        "Action: Enable automatic recovery with sudo holdfast set policy guarded",
+                        "Forced recoveries: 1 consecutive; the last one was ",
+                        "Actions blocked since the agent started: witness-unreachable 2\n",
+                        "Repairs:\n  rejoin: wait, two minutes [grace]\n    until: 20");
     }
 
     @Test
@@ -269,17 +269,17 @@ class StatusAndHealCommandsTest {
         assertThat(ClusterStatusText.format(
                         new ClusterReport(agents, List.of(), List.of(), Optional.empty(), Instant.EPOCH), /* verbose= */ false, CLOCK))
                 .isEqualTo("""
-                ADDRESS    HOST  SINCE                           NEXT
-                10.0.0.9   a     9 min ago (12:50:00)            b
-                10.0.0.70  a     9 min ago (12:50:00)            b
-                10.0.0.71  b     24 h ago (2020-01-01 13:00:00)  none known
-                fd00::70   a     9 min ago (12:50:00)            b
+                VIP        OWNER  SINCE                           NEXT
+                10.0.0.9   a      9 min ago (12:50:00)            b
+                10.0.0.70  a      9 min ago (12:50:00)            b
+                10.0.0.71  b      24 h ago (2020-01-01 13:00:00)  none known
+                fd00::70   a      9 min ago (12:50:00)            b
 
-                HOST      ADDRESS    STATE
-                b         10.0.0.2   BACKUP of VI_1, MASTER of VI_2
-                c         10.0.0.3   BACKUP of VI_1
-                10.0.0.4  10.0.0.4   not responding (connection refused)
-                a         10.0.0.10  MASTER of VI_1, FAULT of VI_2 (interface eth1 is down)
+                HOST      ADDRESS    VRRP                          ROLE     STATUS  AVAILABILITY  DETAILS
+                b         10.0.0.2   BACKUP (VI_1), MASTER (VI_2)  manager  -       -
+                c         10.0.0.3   BACKUP                        -        -       -
+                10.0.0.4  10.0.0.4   unreachable                   -        -       -             connection refused
+                a         10.0.0.10  MASTER (VI_1), FAULT (VI_2)   -        -       -             interface eth1 is down; Docker is not responding
 
                 Swarm: leader b
                 """);
@@ -308,7 +308,7 @@ class StatusAndHealCommandsTest {
             out.getBuffer().setLength(0);
             assertThat(run(Terminal.NON_INTERACTIVE, line)).isEqualTo(ExitCode.DONE);
             assertThat(out.toString())
-                    .contains("a and b", "10.0.0.3   not responding (connection refused)")
+                    .contains("a and b", "unreachable", "connection refused")
                     .doesNotContain(ESCAPE);
         }
         assertThat(receivedCommands).containsOnly("status-text");
@@ -317,7 +317,7 @@ class StatusAndHealCommandsTest {
     @Test
     void statusColoursStatesAtTerminal() {
         assertThat(run(withColours(), "status")).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).contains(GREEN + "MASTER" + RESET, RED + "not responding" + RESET);
+        assertThat(out.toString()).contains(GREEN + "MASTER" + RESET, RED + "unreachable" + RESET);
         assertThat(receivedCommands).containsOnly("status-text");
     }
 
@@ -326,7 +326,7 @@ class StatusAndHealCommandsTest {
         for (String host : List.of("b", "10.0.0.2")) {
             out.getBuffer().setLength(0);
             assertThat(run(Terminal.NON_INTERACTIVE, "status", host)).isEqualTo(ExitCode.DONE);
-            assertThat(out.toString()).startsWith("b: holdfast 1\n").contains("VI_1, last change: r\n");
+            assertThat(out.toString()).startsWith("b: holdfast 1\n").contains("VI_1, last transition: r\n");
         }
         assertThat(receivedCommands).containsOnly("status-all");
     }
@@ -344,8 +344,8 @@ class StatusAndHealCommandsTest {
         assertThat(run(Terminal.NON_INTERACTIVE, "status", "d")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString())
                 .contains(
-                        "10.0.0.3 does not answer: connection refused",
-                        "no host d is known here. Known hosts: a, b, 10.0.0.3");
+                        "10.0.0.3 is unreachable: connection refused",
+                        "unknown host d; the cluster's hosts are: a, b, 10.0.0.3");
     }
 
     @Test

@@ -57,7 +57,9 @@ class PagePictureTest {
     /** Returns the JSON that cube02 sends to the page, with the README's addresses and this build's version. */
     private static String stateAfterPulledCable() {
         ScriptedCluster cluster = new ScriptedCluster();
-        cluster.swarm().deploy("web", "cube01");
+        cluster.swarm().deploy("shop_web", "cube01");
+        cluster.swarm().deploy("shop_web", "cube02");
+        cluster.swarm().deploy("shop_db", "cube03").withData().tiedTo("cube03");
         cluster.hosts().forEach(ScriptedCluster.Host::join);
         cluster.hosts().forEach(host -> host.startAgent(false));
         cluster.run(180);
@@ -90,7 +92,7 @@ class PagePictureTest {
                         "--no-sandbox",
                         "--disable-background-networking",
                         "--hide-scrollbars",
-                        "--window-size=1200,800",
+                        "--window-size=1200,1100",
                         "--user-data-dir=" + folder.resolve("profile"),
                         "--screenshot=" + shot,
                         Files.writeString(folder.resolve("page.html"), html).toString())

@@ -2,6 +2,7 @@ package dev.holdfast.agent.api.http;
 
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
 import dev.holdfast.agent.runtime.text.HostCommands;
+import dev.holdfast.agent.runtime.text.Runbooks;
 import dev.holdfast.peer.net.Listener;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.HttpMethod;
@@ -99,7 +100,7 @@ public final class HttpApi implements AutoCloseable {
     /** Periodically starts or stops the server as needed, until {@link #close} interrupts the thread. */
     private void supervise() {
         // Load the page now, so that the event loop never reads from disk.
-        var _ = StatusPage.get();
+        var _ = html;
         while (true) {
             // DHCP may name the host after the agent has started.
             allowedHosts = AllowedHosts.ofThisHost(extraHostNames);
@@ -180,14 +181,15 @@ public final class HttpApi implements AutoCloseable {
             exchange.send(pages.get(path).get());
         } else if (path.equals("/api/v1/events")) {
             exchange.stream(request, "text/event-stream", () -> streams.serve(exchange));
-        } else if (path.equals("/")) {
-            exchange.setHeader("Content-Security-Policy", StatusPage.get().contentSecurityPolicy());
-            exchange.send(StatusPage.get().response());
+        } else if (path.equals("/") || path.equals(Runbooks.PATH)) {
+            StatusPage html = path.equals("/") ? StatusPage.get() : StatusPage.runbooks();
+            exchange.setHeader("Content-Security-Policy", html.contentSecurityPolicy());
+            exchange.send(html.response());
         } else {
             exchange.send(
                     PageCache.Response.text(
                             404,
-                            "not found; the available paths are /, /api/v1/status, /api/v1/cluster, /api/v1/events, /metrics, /healthz and /readyz"));
+                            "not found; the available paths are /, /runbooks, /api/v1/status, /api/v1/cluster, /api/v1/events, /metrics, /healthz and /readyz"));
         }
     }
 

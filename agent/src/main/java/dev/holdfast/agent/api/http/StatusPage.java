@@ -18,22 +18,36 @@ import java.util.Base64;
  * @param response the encoded page, shared by all clients
  */
 record StatusPage(String contentSecurityPolicy, PageCache.Response response) {
-    private static final StatusPage PAGE = load();
+    private static final StatusPage PAGE = of(HostCommands.adapt(read("status.html")));
+
+    /** Renders the runbooks on first use, because most agents are never asked for them. */
+    private static final class LazyRunbooks {
+        private static final StatusPage RUNBOOKS = of(RunbookHtml.render(read("runbooks.md")));
+    }
 
     static StatusPage get() {
         return PAGE;
     }
 
-    private static StatusPage load() {
-        try (InputStream in = StatusPage.class.getResourceAsStream("status.html")) {
+    /** Returns the runbooks that the status page links to. */
+    static StatusPage runbooks() {
+        return LazyRunbooks.RUNBOOKS;
+    }
+
+    private static StatusPage of(String html) {
+        return new StatusPage(
+                "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'; "
+                        + "style-src " + hash(html, "style")
+                        + (html.contains("<script>") ? "; script-src " + hash(html, "script") : ""),
+                new PageCache.Response(new Pages.Page(200, "text/html; charset=utf-8", html)));
+    }
+
+    private static String read(String resource) {
+        try (InputStream in = StatusPage.class.getResourceAsStream(resource)) {
             if (in == null) {
-                throw new IllegalStateException("the build left out the status page");
+                throw new IllegalStateException(resource + " is missing from this build");
             }
-            String html = HostCommands.adapt(new String(in.readAllBytes(), StandardCharsets.UTF_8));
-            return new StatusPage(
-                    "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'; "
-                            + "style-src " + hash(html, "style") + "; script-src " + hash(html, "script"),
-                    new PageCache.Response(new Pages.Page(200, "text/html; charset=utf-8", html)));
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

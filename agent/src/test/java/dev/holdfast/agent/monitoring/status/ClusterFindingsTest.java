@@ -229,8 +229,8 @@ class ClusterFindingsTest {
                         "No other host is ready to take over 10.0.0.70 and 1 more. 2 of 3 hosts are unavailable, although an unreachable host that still runs keepalived could take over.");
         assertThat(ClusterStatusText.format(
                         Reports.cluster(cluster, NOW), /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC)))
-                .startsWith("2 of 3 hosts are down. Switch on b and c.")
-                .containsPattern("b +not responding for 2 min");
+                .startsWith("2 of 3 hosts are down.\n")
+                .containsPattern("b +unreachable .*last seen 2 min ago");
     }
 
     @Test
@@ -325,7 +325,7 @@ class ClusterFindingsTest {
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "title": "the Swarm has no leader"}]}}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
-                .contains("b has no contact with the Swarm's leader", "a sees one.", "Swarm, as b sees it: NO_LEADER")
+                .contains("b has no contact with the Swarm's leader", "a sees one.", "Swarm: no leader (for details, run: holdfast status b)")
                 .doesNotContain("the Swarm has no leader");
     }
 
@@ -362,8 +362,7 @@ class ClusterFindingsTest {
                 view.formatted(true, "reachable"),
                 "{\"status\": {\"node\": \"b\", \"swarm\": " + view.formatted(false, "unreachable") + "}}");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
-                .contains("no manager may fail")
-                .doesNotContain("managers that may fail");
+                .contains("Fault tolerance: 0 managers");
     }
 
     /** Returns the JSON of a Swarm as seen by a node that considers itself the leader. */
@@ -402,8 +401,8 @@ class ClusterFindingsTest {
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "leader": "a", "managers": [{"reachability": "reachable"},
                  {"reachability": "reachable"}, {"hostname": "a", "reachability": "reachable"}]}}}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
-                .contains("may be out of date", "no answer from a,")
-                .doesNotContain("managers that may fail");
+                .contains("may be out of date", "no response from a,")
+                .doesNotContain("Fault tolerance");
     }
 
     @Test
@@ -413,8 +412,8 @@ class ClusterFindingsTest {
                  {"endpoint": "10.0.0.2:2377", "hostname": "b", "reachability": "reachable"}]}""", """
                 {"address": "10.0.0.2", "node": "b", "error": "no answer"}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
-                .contains("may be out of date", "no answer from b,")
-                .doesNotContain("managers that may fail");
+                .contains("may be out of date", "no response from b,")
+                .doesNotContain("Fault tolerance");
     }
 
     @Test

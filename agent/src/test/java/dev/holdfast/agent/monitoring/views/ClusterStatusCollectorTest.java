@@ -11,14 +11,18 @@ import dev.holdfast.agent.monitoring.status.ClusterStatusText;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.PlannedWork;
 import dev.holdfast.agent.monitoring.status.Reports;
+import dev.holdfast.agent.monitoring.status.ServiceList;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.peer.PeerLimits;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +58,35 @@ class ClusterStatusCollectorTest {
         } catch (PeerCodec.DecodeException e) {
             return new PeerReply.NoAnswer(e.getMessage());
         }
+    }
+
+    @Test
+    void asksOneManagerForTheServicesOnlyIfThisHostCannotListThem() {
+        List<PeersStatus.Peer> managers = Stream.of("b", "c")
+                .map(name -> new PeersStatus.Peer(
+                        Optional.of(name),
+                        Optional.of("10.0.0.2:9652"),
+                        /* member= */ true,
+                        /* connected= */ true,
+                        /* heardSecondsAgo= */ Optional.of(0L),
+                        /* master= */ false,
+                        Optional.of(SwarmState.HAS_LEADER),
+                        Optional.empty()))
+                .toList();
+        List<String> asked = new CopyOnWriteArrayList<>();
+        var collector = new ClusterStatusCollector((name, request) -> {
+            if (request instanceof PeerRequest.Status status && status.services()) {
+                asked.add(name);
+            }
+            return new PeerReply.NoAnswer("no response");
+        });
+        var planned = new PlannedWork(/* inMaintenance= */ false, List.of(), Set.of());
+
+        collector.collect(1, Optional.of(new ServiceList(/* current= */ true, List.of(), 0)), managers, planned);
+        assertThat(asked).isEmpty();
+
+        collector.collect(1, Optional.empty(), managers, planned);
+        assertThat(asked).containsExactly("b");
     }
 
     @Test
