@@ -64,6 +64,7 @@ nav:
   - Reference:
       - reference/configuration.md
       - reference/commands.md
+      - reference/status.md
       - reference/labels.md
       - reference/findings.md
       - reference/actions.md

@@ -100,7 +100,7 @@ public final class HttpApi implements AutoCloseable {
     /** Periodically starts or stops the server as needed, until {@link #close} interrupts the thread. */
     private void supervise() {
         // Load the page now, so that the event loop never reads from disk.
-        var _ = html;
+        var _ = StatusPage.get();
         while (true) {
             // DHCP may name the host after the agent has started.
             allowedHosts = AllowedHosts.ofThisHost(extraHostNames);

@@ -2,7 +2,7 @@ package dev.holdfast.agent.api.http;
 
 /**
  * Converts {@code docs/runbooks.md} to HTML. It supports only the Markdown that this file uses: headings, fenced code,
- * and paragraphs and list items of one line each.
+ * tables, and paragraphs and list items of one line each.
  */
 final class RunbookHtml {
     private static final String HEAD = """
@@ -18,6 +18,8 @@ final class RunbookHtml {
             code, pre { font: 13px/1.5 ui-monospace, monospace; background: #8882; border-radius: 4px; padding: 1px 4px; }
             pre { padding: 10px; white-space: pre-wrap; }
             .item { margin: 6px 0 6px 32px; text-indent: -14px; }
+            td { padding: 4px 8px; border-bottom: 1px solid #8884; vertical-align: top; overflow-wrap: break-word; }
+            tr:first-child { font-weight: 600; }
             </style>
             <a href="/">Status page</a>
             """;
@@ -38,10 +40,14 @@ final class RunbookHtml {
                 html.append(renderBlock(line.strip())).append('\n');
             }
         }
-        return html.toString();
+        // Each row was written as a table of its own.
+        return html.toString().replaceAll("</table>\n+<table>", "");
     }
 
     private static String renderBlock(String line) {
+        if (line.matches("[-| :]+")) {
+            return "";
+        }
         if (line.startsWith("# ")) {
             return "<h1>" + line.substring(2) + "</h1>";
         }
@@ -53,6 +59,10 @@ final class RunbookHtml {
                 .replaceAll("\\*\\*(.+?)\\*\\*", "<b>$1</b>")
                 .replaceAll("\\[([^\\[\\]]+)]\\(((?:#|https://)[^)]+)\\)", "<a href=\"$2\">$1</a>")
                 .replaceAll("\\[([^\\[\\]]+)]\\(([^)#]+\\.md)[^)]*\\)", "$1 (docs/$2)");
+        if (line.startsWith("|")) {
+            String cells = text.substring(1, text.length() - 1).replace(" | ", "<td>");
+            return "<table><tr><td>" + cells + "</tr></table>";
+        }
         return line.matches("(-|\\d+\\.) .*")
                 ? "<p class=\"item\">" + text.replaceFirst("^-", "&bull;") + "</p>"
                 : "<p>" + text + "</p>";
