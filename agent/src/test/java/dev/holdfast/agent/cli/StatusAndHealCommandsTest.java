@@ -269,11 +269,11 @@ class StatusAndHealCommandsTest {
         assertThat(ClusterStatusText.format(
                         new ClusterReport(agents, List.of(), List.of(), Optional.empty(), Instant.EPOCH), /* verbose= */ false, CLOCK))
                 .isEqualTo("""
-                VIP        OWNER  SINCE                           NEXT
-                10.0.0.9   a      9 min ago (12:50:00)            b
-                10.0.0.70  a      9 min ago (12:50:00)            b
-                10.0.0.71  b      24 h ago (2020-01-01 13:00:00)  none known
-                fd00::70   a      9 min ago (12:50:00)            b
+                VIP        OWNER  SINCE                                     NEXT
+                10.0.0.9   a      9 min ago (12:50:00 UTC+01:00)            b
+                10.0.0.70  a      9 min ago (12:50:00 UTC+01:00)            b
+                10.0.0.71  b      24 h ago (2020-01-01 13:00:00 UTC+01:00)  none known
+                fd00::70   a      9 min ago (12:50:00 UTC+01:00)            b
 
                 HOST      ADDRESS    VRRP                          ROLE     STATUS  AVAILABILITY  DETAILS
                 b         10.0.0.2   BACKUP (VI_1), MASTER (VI_2)  manager  -       -

@@ -153,7 +153,7 @@ class ClusterStatusCollectorTest {
                 Reports.disconnectedPeer("b", "[fd00::2]:9652", /* heardSecondsAgo= */ 90, "unreachable"),
                 Reports.disconnectedPeer("c", "10.0.0.3:9652", /* heardSecondsAgo= */ 0, "too-slow"));
 
-        assertThat(cluster.findValuesAsText("address")).containsExactly("this host", "fd00::2", "10.0.0.3");
+        assertThat(cluster.path("agents").findValuesAsText("address")).containsExactly("this host", "fd00::2", "10.0.0.3");
         assertThat(cluster.findValuesAsText("error")).containsExactly("unreachable", "too-slow");
         assertThat(cluster.at("/agents/1").has("answeredAt")).isTrue();
         // Only c has a reason, because its heartbeats still arrive.
