@@ -154,6 +154,7 @@ public record RecoveryReport(boolean forced, List<Step> steps) {
     }
 
     private static Optional<String> explain(Plan plan) {
-        return Optional.of((plan instanceof Plan.Refuse ? "Blocked: " : "Waiting: ") + plan.explanation() + ".");
+        String text = plan.explanation();
+        return Optional.of(Character.toUpperCase(text.charAt(0)) + text.substring(1) + ".");
     }
 }
