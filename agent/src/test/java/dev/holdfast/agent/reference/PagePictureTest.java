@@ -92,7 +92,7 @@ class PagePictureTest {
                         "--no-sandbox",
                         "--disable-background-networking",
                         "--hide-scrollbars",
-                        "--window-size=1200,1100",
+                        "--window-size=1200,1040",
                         "--user-data-dir=" + folder.resolve("profile"),
                         "--screenshot=" + shot,
                         Files.writeString(folder.resolve("page.html"), html).toString())
