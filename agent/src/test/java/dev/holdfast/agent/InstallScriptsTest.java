@@ -240,7 +240,7 @@ class InstallScriptsTest {
         write("tar/install.sh", script("tar/install.sh").replace("command -v systemctl", "false"));
         write("tar/usr/share/page", "");
         run("tar/install.sh");
-        assertThat(root.resolve("output")).content().contains("no systemd");
+        assertThat(root.resolve("output")).content().contains("requires systemd");
         assertThat(root.resolve("usr/share/page")).doesNotExist();
     }
 
