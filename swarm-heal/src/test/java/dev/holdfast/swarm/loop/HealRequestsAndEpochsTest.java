@@ -93,7 +93,7 @@ class HealRequestsAndEpochsTest {
         // The request itself forces despite those precautions.
         assertThat(healNow().entry().orElseThrow().result()).isEqualTo(Result.SUCCESS);
         assertThat(fixture.forceRequests).hasSize(1);
-        assertThat(journalLines().toString()).contains("operator-request", "overruled: not-master");
+        assertThat(journalLines().toString()).contains("operator-request", "overridden: not-master");
     }
 
     @Test
