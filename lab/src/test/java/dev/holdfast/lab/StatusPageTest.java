@@ -90,7 +90,7 @@ class StatusPageTest {
         // The page stays open: what happens comes to it.
         a.link().cut();
         awaitText(browser, "#said", "VIP owner: b");
-        awaitText(browser, "#timeline", "b takes 10.77.0.100 from a", "The address moved in 0.");
+        awaitText(browser, "#timeline", "10.77.0.100 failed over from a to b in 0.");
         awaitText(browser, "#timeline", "a is down");
         browser.look(390, "dark");
         assertThat(browser.evaluate("document.documentElement.scrollWidth <= innerWidth"))
