@@ -762,7 +762,7 @@ class AddressPolicyTest {
                 .containsExactly(new Finding(
                         FindingCode.VIP_CLAIMED_TWICE,
                         VIP,
-                        "dns and web claim 10.0.0.70 but publish different ports",
+                        "dns and web claim VIP 10.0.0.70 but publish different ports",
                         "Clients can reach only the services that run on the host that owns the VIP.",
                         List.of("Publish the same ports on all of these services, or give each one its own VIP in its holdfast.address label.")));
     }
