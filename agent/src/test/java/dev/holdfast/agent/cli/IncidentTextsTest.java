@@ -564,6 +564,7 @@ class IncidentTextsTest {
         step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 150);
         step("the agent on cube03 stops", cube03::stopAgent, 10);
         step("it starts again", () -> cube03.startAgent(false), 180);
+        assertThat(cluster.transcript()).doesNotContain("Resolved");
         step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 120);
         assertThat(cube03.events())
                 .filteredOn(event -> event.kind() == Event.Kind.HOST_LOST)
