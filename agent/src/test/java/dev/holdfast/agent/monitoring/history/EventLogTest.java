@@ -128,7 +128,7 @@ class EventLogTest {
         skewed.write("skewed", oneEvent(LocalEvent.Phase.END, "up"));
         sync(skewed, a);
         // No duration is shown, because the two wall clocks disagree.
-        assertThat(texts(a.timeline())).isEqualTo("down.; Over: down.");
+        assertThat(texts(a.timeline())).isEqualTo("down.; Resolved: down.");
 
         // NTP sets the clock. The next write records that step, even without any events.
         clockErrors.clear();
