@@ -196,7 +196,7 @@ public final class SwarmFixtures {
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
                         /* sharedData= */ false,
-                        /* periodic= */ false,
+                        /* restartDelayMillis= */ 5_000,
                         /* startFirst= */ false));
     }
 

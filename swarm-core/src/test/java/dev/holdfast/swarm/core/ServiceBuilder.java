@@ -20,6 +20,7 @@ public final class ServiceBuilder {
     private boolean oneShot;
     private boolean updating;
     private boolean startFirst;
+    private long restartDelayMillis = 5_000;
 
     public ServiceBuilder(String name) {
         this.name = name;
@@ -56,6 +57,11 @@ public final class ServiceBuilder {
         return this;
     }
 
+    public ServiceBuilder restartDelaySeconds(int seconds) {
+        restartDelayMillis = seconds * 1_000L;
+        return this;
+    }
+
     public ServiceBuilder startFirst() {
         startFirst = true;
         return this;
@@ -84,7 +90,7 @@ public final class ServiceBuilder {
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
                         /* sharedData= */ false,
-                        /* periodic= */ false,
+                        restartDelayMillis,
                         startFirst));
     }
 

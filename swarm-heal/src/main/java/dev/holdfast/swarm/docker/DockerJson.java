@@ -161,7 +161,7 @@ final class DockerJson {
                     .map(TaskSpec::getRestartPolicy)
                     .map(ServiceRestartPolicy::getDelay)
                     .map(Duration::ofNanos)
-                    .orElse(Duration.ofSeconds(5));
+                    .orElse(DockerPlacements.DEFAULT_RESTART_DELAY);
         }
     }
 

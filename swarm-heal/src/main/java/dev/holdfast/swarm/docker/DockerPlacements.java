@@ -32,8 +32,8 @@ import java.util.Set;
  * input for {@link Placements}.
  */
 final class DockerPlacements {
-    /** A database may have a restart delay of a minute or two, and must not be taken for a job. */
-    private static final Duration MIN_JOB_PERIOD = Duration.ofMinutes(5);
+    /** The restart delay that Swarm applies if the spec states none. */
+    static final Duration DEFAULT_RESTART_DELAY = Duration.ofSeconds(5);
 
     private DockerPlacements() {}
 
@@ -51,7 +51,10 @@ final class DockerPlacements {
                 new Placements.Resources(orZero(reserved.getNanoCPUs()), orZero(reserved.getMemoryBytes())),
                 isOnePerNode(service),
                 data == DataLocation.SHARED,
-                orZero(service.restartPolicy().getDelay()) >= MIN_JOB_PERIOD.toNanos(),
+                Optional.ofNullable(service.restartPolicy().getDelay())
+                        .map(Duration::ofNanos)
+                        .orElse(DEFAULT_RESTART_DELAY)
+                        .toMillis(),
                 startsFirst(service));
     }
 

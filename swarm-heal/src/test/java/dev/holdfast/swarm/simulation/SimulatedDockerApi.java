@@ -385,7 +385,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
                         /* sharedData= */ false,
-                        /* periodic= */ false,
+                        /* restartDelayMillis= */ 5_000,
                         /* startFirst= */ false));
     }
 

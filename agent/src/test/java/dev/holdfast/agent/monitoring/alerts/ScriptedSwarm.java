@@ -284,7 +284,7 @@ public final class ScriptedSwarm {
                             Placements.Resources.ZERO,
                             /* onePerNode= */ false,
                             /* sharedData= */ false,
-                            /* periodic= */ nightly,
+                            /* restartDelayMillis= */ nightly ? 86_400_000 : 5_000,
                             /* startFirst= */ false));
         }
     }

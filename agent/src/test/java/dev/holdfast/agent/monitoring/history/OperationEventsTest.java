@@ -123,7 +123,7 @@ class OperationEventsTest {
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
                         /* sharedData= */ false,
-                        /* periodic= */ false,
+                        /* restartDelayMillis= */ 5_000,
                         /* startFirst= */ false));
         return new TaskMap.Service(
                 spec,

@@ -96,7 +96,7 @@ class WhatIfTest {
                         Placements.Resources.ZERO,
                         /* onePerNode= */ false,
                         /* sharedData= */ false,
-                        /* periodic= */ false,
+                        /* restartDelayMillis= */ 5_000,
                         /* startFirst= */ false));
     }
 

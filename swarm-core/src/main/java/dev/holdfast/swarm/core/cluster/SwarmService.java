@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -79,7 +80,7 @@ public record SwarmService(
      * @param architectures the CPU architectures that the image supports; empty means all
      * @param onePerNode whether a node runs at most one replica, and every replica would mount the same data there
      * @param sharedData whether the service has data, and all of it is on shared storage as seen from this host
-     * @param periodic whether the restart delay is so long that the service must be a periodic job
+     * @param restartDelayMillis how long Swarm waits before it starts the replacement of a task that has ended
      * @param startFirst whether each update starts the new task beside the old one, as the operator has chosen
      */
     public record Template(
@@ -88,8 +89,16 @@ public record SwarmService(
             Placements.Resources reserved,
             boolean onePerNode,
             boolean sharedData,
-            boolean periodic,
-            boolean startFirst) {}
+            long restartDelayMillis,
+            boolean startFirst) {
+        /** A database may have a restart delay of a minute or two, and must not be mistaken for a job. */
+        private static final Duration MIN_JOB_PERIOD = Duration.ofMinutes(5);
+
+        /** Returns whether the restart delay is so long that the service must be a periodic job. */
+        public boolean periodic() {
+            return restartDelayMillis >= MIN_JOB_PERIOD.toMillis();
+        }
+    }
 
     /**
      * A port that is published to clients outside the Swarm.

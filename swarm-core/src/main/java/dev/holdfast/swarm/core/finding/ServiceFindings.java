@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.recovery.PendingTasks;
 import dev.holdfast.swarm.core.services.PortCheck;
 import dev.holdfast.swarm.core.services.ServiceHealth;
-import dev.holdfast.swarm.core.services.TaskCheck;
+import dev.holdfast.swarm.core.services.TaskHistory;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
@@ -120,7 +120,7 @@ public final class ServiceFindings {
                                         name + (hasRunningTask(name, world) ? " has lost tasks" : " does not run"),
                                         detail,
                                         remedyForMissingTasks(name, world))
-                                .failingOn(locateFailures(name, faults, world))
+                                .failingOn(namesOf(failedTasks(name, world).map(SwarmTask::nodeId), world))
                                 .withOutage(!hasRunningTask(name, world));
         };
     }
@@ -177,18 +177,7 @@ public final class ServiceFindings {
     }
 
     private static Stream<SwarmTask> failedTasks(String name, World world) {
-        return servicesNamed(name, world).flatMap(service -> TaskCheck.findOpenFailures(tasksOf(service, world)));
-    }
-
-    private static List<String> locateFailures(String name, List<CheckResult> faults, World world) {
-        List<String> hosts = namesOf(failedTasks(name, world).map(SwarmTask::nodeId), world);
-        if (!hosts.isEmpty() || faults.stream().noneMatch(fault -> fault.kind() == CheckResult.Kind.CRASH_LOOP)) {
-            return hosts;
-        }
-        Stream<SwarmTask> exits = servicesNamed(name, world)
-                .flatMap(service -> TaskCheck.findRecentExits(
-                        tasksOf(service, world), world.now().wall()));
-        return namesOf(exits.map(SwarmTask::nodeId), world);
+        return servicesNamed(name, world).flatMap(service -> new TaskHistory(tasksOf(service, world)).openFailures());
     }
 
     private static String remedyForMissingTasks(String name, World world) {

@@ -175,7 +175,7 @@ final class DataFixture {
                 Placements.Resources.ZERO,
                 onePerNode,
                 sharedStorage,
-                periodic,
+                /* restartDelayMillis= */ periodic ? 86_400_000 : 5_000,
                 /* startFirst= */ false);
         return new SwarmService(
                 serviceId,

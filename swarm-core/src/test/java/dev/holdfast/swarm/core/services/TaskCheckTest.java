@@ -35,12 +35,14 @@ import org.junit.jupiter.params.provider.CsvSource;
  * are a crash loop. {@code WAITING} is the state of a task that waits out a long restart delay.
  */
 class TaskCheckTest {
-    private static final String GIVEN_UP = "; Swarm starts no new task, but docker service update --force web does";
+    private static final String GIVEN_UP =
+            ". Swarm will not replace the task. To start it, run docker service update --force web";
 
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
     private final List<SwarmTask> tasks = new ArrayList<>();
     private int slot = 1;
+    private int restartDelaySeconds = 5;
     private Map<String, SwarmNode> unreadyNodes = Map.of();
     /** The tasks that Holdfast itself stopped while it healed the Swarm. */
     private Set<SwarmTask> stoppedByHealing = Set.of();
@@ -66,13 +68,21 @@ class TaskCheckTest {
                 .build());
     }
 
-    /** Checks the service. The result starts with "bad" if the check failed or its result is not known yet. */
+    /** Checks the service. The result starts with "good", "bad", or "unknown" if it is not known yet. */
     private List<String> checkWithReplicas(int replicas) {
-        SwarmService service =
-                new ServiceBuilder("web").replicas(replicas).ports(ports).build();
-        return new TaskCheck(unreadyNodes, stoppedByHealing, NOW)
-                .check(service, tasks).stream()
-                        .map(check -> (check.isOk() ? "good: " : "bad: ") + check.text())
+        SwarmService service = new ServiceBuilder("web")
+                .replicas(replicas)
+                .ports(ports)
+                .restartDelaySeconds(restartDelaySeconds)
+                .build();
+        return new TaskCheck(service, tasks, new TaskStates(unreadyNodes, stoppedByHealing, NOW))
+                .result().stream()
+                        .map(check -> switch (check.state()) {
+                                    case FAILED -> "bad: ";
+                                    case NOT_KNOWN_YET -> "unknown: ";
+                                    default -> "good: ";
+                                }
+                                + check.text())
                         .toList();
     }
 
@@ -80,8 +90,8 @@ class TaskCheckTest {
     void passesOnlyWithDesiredNumberOfRunningTasks() {
         addTask(RUNNING, RUNNING, secondsAgo(100));
         addTask(SHUTDOWN, FAILED, secondsAgo(10), "exit 1");
-        assertThat(checkWithReplicas(1)).containsExactly("good: web 1/1");
-        assertThat(checkWithReplicas(2)).containsExactly("bad: web 1/2 (last error: exit 1)");
+        assertThat(checkWithReplicas(1)).containsExactly("good: web has 1/1 replicas running");
+        assertThat(checkWithReplicas(2)).containsExactly("bad: web has 1/2 replicas running (last error: exit 1)");
     }
 
     @Test
@@ -89,21 +99,21 @@ class TaskCheckTest {
         addTask(RUNNING, RUNNING, secondsAgo(100));
 
         setNodeState(NodeState.UNKNOWN);
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web, not known yet: the leader has not heard h1");
+        assertThat(checkWithReplicas(1)).containsExactly("unknown: web has a task on h1, which has not reported to the leader yet");
         // The node explains only one missing task, so a second one is certainly a fault.
-        assertThat(checkWithReplicas(2)).singleElement().asString().startsWith("bad: web 0/2");
+        assertThat(checkWithReplicas(2)).singleElement().asString().startsWith("bad: web has 0/2 replicas running");
         setNodeState(NodeState.DOWN);
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error: h1 is down)");
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 0/1 replicas running (h1 is down)");
     }
 
     @ParameterizedTest
     @CsvSource({
-        "PENDING, 5, 'bad: web 0/1, starting'",
-        "PENDING, 31, bad: web 0/1",
-        "PREPARING, 599, 'bad: web 0/1, starting'",
-        "PREPARING, 600, bad: web 0/1",
-        "STARTING, 599, 'bad: web 0/1, starting'",
-        "STARTING, 600, bad: web 0/1"
+        "PENDING, 5, 'unknown: web has 0/1 replicas running'",
+        "PENDING, 31, bad: web has 0/1 replicas running",
+        "PREPARING, 599, 'unknown: web has 0/1 replicas running'",
+        "PREPARING, 600, bad: web has 0/1 replicas running",
+        "STARTING, 599, 'unknown: web has 0/1 replicas running'",
+        "STARTING, 600, bad: web has 0/1 replicas running"
     })
     void givesMoreTimeToAPullAndAHealthCheck(TaskState state, int seconds, String text) {
         addTask(RUNNING, state, secondsAgo(seconds));
@@ -111,7 +121,7 @@ class TaskCheckTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"No such container, 'bad: web 0/1, starting'", "unhealthy, 'bad: web 0/1 (last error: unhealthy)'"})
+    @CsvSource({"No such container, 'unknown: web has 0/1 replicas running'", "unhealthy, 'bad: web has 0/1 replicas running (last error: unhealthy)'"})
     void excusesASlowStartAfterABootButNotAfterAFailure(String error, String text) {
         addTask(SHUTDOWN, FAILED, secondsAgo(55), error);
         addTask(RUNNING, TaskState.STARTING, secondsAgo(50));
@@ -128,7 +138,7 @@ class TaskCheckTest {
         addTask(SHUTDOWN, FAILED, secondsAgo(20), "exit 1");
         addTask(SHUTDOWN, FAILED, secondsAgo(10), "exit 2");
         addTask(RUNNING, RUNNING, secondsAgo(1));
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web 1/1, fails again and again (last error: exit 2)");
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 1/1 replicas running, and its tasks keep exiting (last error: exit 2)");
     }
 
     @Test
@@ -137,7 +147,7 @@ class TaskCheckTest {
         addTask(SHUTDOWN, FAILED, secondsAgo(25), "No such container: web.1.x");
         addTask(SHUTDOWN, REJECTED, secondsAgo(20), "cannot create a swarm scoped network when swarm is not active");
         addTask(RUNNING, RUNNING, secondsAgo(1));
-        assertThat(checkWithReplicas(1)).containsExactly("good: web 1/1");
+        assertThat(checkWithReplicas(1)).containsExactly("good: web has 1/1 replicas running");
     }
 
     @Test
@@ -147,34 +157,41 @@ class TaskCheckTest {
         slot = 2;
         addTask(SHUTDOWN, FAILED, secondsAgo(20));
         addTask(RUNNING, RUNNING, secondsAgo(1));
-        assertThat(checkWithReplicas(2)).containsExactly("good: web 2/2");
+        assertThat(checkWithReplicas(2)).containsExactly("good: web has 2/2 replicas running");
     }
 
     @Test
     void acceptsWaitingPeriodicTaskUnlessLastRunFailed() {
         addTask(READY, WAITING, secondsAgo(600));
         addTask(SHUTDOWN, COMPLETE, secondsAgo(601));
-        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("good: web 0/1, waits for its next run");
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("good: web is waiting for its next run");
         addTask(SHUTDOWN, FAILED, secondsAgo(500), "exit 1");
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error, 8 min ago: exit 1)");
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 0/1 replicas running (last error, 8 min ago: exit 1)");
     }
 
     @Test
     void acceptsPeriodicTaskWithDelayOfUnderAMinute() {
+        restartDelaySeconds = 45;
         addTask(READY, READY, secondsAgo(35));
         addTask(SHUTDOWN, COMPLETE, secondsAgo(36));
-        assertThat(checkWithReplicas(1)).containsExactly("good: web 0/1, waits for its next run");
+        assertThat(checkWithReplicas(1)).containsExactly("good: web is waiting for its next run");
     }
 
-    @ParameterizedTest
-    @CsvSource({"READY, READY", "RUNNING, STARTING"})
-    void acceptsWorkerThatCompletesAgainAndAgain(TaskState desired, TaskState state) {
-        addTask(desired, state, secondsAgo(2));
+    @Test
+    void reportsTaskThatWaitsLongerThanItsRestartDelay() {
+        addTask(READY, READY, secondsAgo(40));
+        addTask(SHUTDOWN, COMPLETE, secondsAgo(41));
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 0/1 replicas running");
+    }
+
+    @Test
+    void acceptsWorkerThatCompletesAgainAndAgain() {
+        addTask(RUNNING, TaskState.STARTING, secondsAgo(2));
         addTask(SHUTDOWN, COMPLETE, secondsAgo(3));
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, starting");
+        assertThat(checkWithReplicas(1)).containsExactly("unknown: web has 0/1 replicas running");
         addTask(SHUTDOWN, COMPLETE, secondsAgo(13));
         addTask(SHUTDOWN, COMPLETE, secondsAgo(23));
-        assertThat(checkWithReplicas(1)).containsExactly("good: web 0/1, waits for its next run");
+        assertThat(checkWithReplicas(1)).containsExactly("good: web is waiting for its next run");
     }
 
     @Test
@@ -183,9 +200,9 @@ class TaskCheckTest {
         addTask(READY, READY, secondsAgo(2));
         addTask(SHUTDOWN, COMPLETE, secondsAgo(3));
         addTask(SHUTDOWN, COMPLETE, secondsAgo(9));
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, starting");
+        assertThat(checkWithReplicas(1)).containsExactly("unknown: web has 0/1 replicas running");
         addTask(SHUTDOWN, COMPLETE, secondsAgo(15));
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, fails again and again");
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 0/1 replicas running, and its tasks keep exiting");
     }
 
     @Test
@@ -193,26 +210,26 @@ class TaskCheckTest {
         addTask(SHUTDOWN, FAILED, secondsAgo(400), "No such container");
         addTask(SHUTDOWN, RUNNING, secondsAgo(390));
         addTask(RUNNING, PENDING, secondsAgo(5));
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, starting");
+        assertThat(checkWithReplicas(1)).containsExactly("unknown: web has 0/1 replicas running");
     }
 
     @Test
     void suggestsCommandIfSwarmHasGivenUp() {
         addTask(SHUTDOWN, SHUTDOWN, secondsAgo(100));
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1" + GIVEN_UP);
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 0/1 replicas running" + GIVEN_UP);
     }
 
     @Test
     void showsAgeOfOldError() {
         addTask(SHUTDOWN, FAILED, secondsAgo(400), "exit 1");
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error, 6 min ago: exit 1)" + GIVEN_UP);
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 0/1 replicas running (last error, 6 min ago: exit 1)" + GIVEN_UP);
     }
 
     @Test
     void countsRestartingGlobalTaskAsMissing() {
         addTask(READY, READY, secondsAgo(1));
         addTask(SHUTDOWN, FAILED, secondsAgo(2), "exit 1");
-        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("bad: web 0/1 (last error: exit 1)");
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("bad: web has 0/1 replicas running (last error: exit 1)");
     }
 
     @Test
@@ -227,21 +244,21 @@ class TaskCheckTest {
         addTask(SHUTDOWN, FAILED, secondsAgo(500), "exit 1");
         assertThat(checkWithReplicas(ServiceBuilder.GLOBAL))
                 .as("the failed task's node may no longer be eligible")
-                .containsExactly("good: web 1/1");
+                .containsExactly("good: web has 1/1 replicas running");
         addTask(SHUTDOWN, COMPLETE, secondsAgo(100));
         stoppedByHealing = Set.of(tasks.getLast());
         assertThat(checkWithReplicas(ServiceBuilder.GLOBAL))
                 .singleElement()
                 .asString()
-                .startsWith("bad: web 1/2")
-                .contains("healing stopped it");
+                .startsWith("bad: web has 1/2 replicas running")
+                .contains("The recovery stopped a task");
     }
 
     @Test
     void countsGlobalTaskOnOnlyLostHostAsMissing() {
         // Swarm has given up the task, but its lost host never reported the shutdown.
         addTask(SHUTDOWN, RUNNING, secondsAgo(500));
-        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("bad: web 0/1");
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("bad: web has 0/1 replicas running");
     }
 
     @Test
@@ -251,10 +268,10 @@ class TaskCheckTest {
         addTask(SHUTDOWN, FAILED, secondsAgo(7), "exit 1");
         addTask(SHUTDOWN, FAILED, secondsAgo(14), "exit 1");
         assertThat(checkWithReplicas(ServiceBuilder.JOB))
-                .containsExactly("bad: web, fails again and again (last error: exit 1)");
+                .containsExactly("bad: the tasks of web keep failing (last error: exit 1)");
         // Without the running task, the job has failed for good.
         tasks.removeFirst();
-        assertThat(checkWithReplicas(ServiceBuilder.JOB)).containsExactly("bad: web, failed (last error: exit 1)");
+        assertThat(checkWithReplicas(ServiceBuilder.JOB)).containsExactly("bad: the last task of web failed (last error: exit 1)");
     }
 
     @Test
@@ -267,32 +284,32 @@ class TaskCheckTest {
     @Test
     void acceptsCompletedService() {
         addTask(SHUTDOWN, COMPLETE, secondsAgo(7));
-        assertThat(checkWithReplicas(1)).containsExactly("good: web 0/1, done");
+        assertThat(checkWithReplicas(1)).containsExactly("good: web has completed");
     }
 
     @Test
     void reportsDeadPortOfCompletedOrUnplacedService() {
         ports = List.of(new SwarmService.PublishedPort("tcp", 80, /* ingress= */ true));
         assertThat(checkWithReplicas(ServiceBuilder.GLOBAL))
-                .containsExactly("bad: web, no node takes a task, so its port is dead");
+                .containsExactly("bad: no node is eligible to run web, so nothing serves its published port");
         addTask(SHUTDOWN, COMPLETE, secondsAgo(7));
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1, done, so its port is dead");
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web has completed, so nothing serves its published port");
         assertThat(checkWithReplicas(0)).isEmpty();
     }
 
     @Test
     void mentionsThatGlobalServiceFitsNoNode() {
-        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("good: web, no node takes a task");
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("good: no node is eligible to run web");
     }
 
     @Test
     void reportsDoneOnlyIfNewestTaskOfEverySlotCompleted() {
         addTask(SHUTDOWN, COMPLETE, secondsAgo(50));
         addTask(SHUTDOWN, FAILED, secondsAgo(7), "exit 1");
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web 0/1 (last error: exit 1)" + GIVEN_UP);
-        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("bad: web, failed (last error: exit 1)");
+        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 0/1 replicas running (last error: exit 1)" + GIVEN_UP);
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("bad: the last task of web failed (last error: exit 1)");
         slot = 2;
         addTask(SHUTDOWN, COMPLETE, secondsAgo(1));
-        assertThat(checkWithReplicas(2)).containsExactly("bad: web 0/2 (last error: exit 1)" + GIVEN_UP);
+        assertThat(checkWithReplicas(2)).containsExactly("bad: web has 0/2 replicas running (last error: exit 1)" + GIVEN_UP);
     }
 }

@@ -1,0 +1,87 @@
+package dev.holdfast.swarm.core.services;
+
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The tasks of one service, as {@code docker service ps} lists them, and the questions that this list alone can answer.
+ * A <em>slot</em> is one replica: a task together with its predecessors and replacements. By default, Swarm keeps only
+ * the last five tasks of each slot.
+ */
+public final class TaskHistory {
+    /** How long a failure counts as recent. */
+    static final Duration FAILURE_WINDOW = Duration.ofMinutes(1);
+
+    /** This many failures in one slot mean that a service keeps failing. */
+    private static final int REPEATED_FAILURES = 2;
+
+    private static final Set<TaskState> HAS_RUN = Set.of(TaskState.RUNNING, TaskState.SHUTDOWN, TaskState.ORPHANED);
+
+    private final List<SwarmTask> tasks;
+    private final Map<String, List<SwarmTask>> slots;
+
+    public TaskHistory(List<SwarmTask> tasks) {
+        this.tasks = tasks;
+        this.slots = tasks.stream().collect(Collectors.groupingBy(SwarmTask::slotKey));
+    }
+
+    Stream<SwarmTask> tasks() {
+        return tasks.stream();
+    }
+
+    Collection<List<SwarmTask>> slots() {
+        return slots.values();
+    }
+
+    Stream<SwarmTask> slotOf(SwarmTask task) {
+        return slots.getOrDefault(task.slotKey(), List.of()).stream();
+    }
+
+    static Optional<SwarmTask> newest(Stream<SwarmTask> tasks) {
+        return tasks.max(Comparator.comparing(SwarmTask::timestamp));
+    }
+
+    Stream<SwarmTask> newestPerSlot() {
+        return slots().stream().flatMap(slot -> newest(slot.stream()).stream());
+    }
+
+    /** Returns the latest failure of each slot, unless a task has run in that slot since. */
+    public Stream<SwarmTask> openFailures() {
+        return slots().stream().flatMap(slot -> newest(failuresSinceLastRun(slot)).stream());
+    }
+
+    private static Stream<SwarmTask> failuresSinceLastRun(List<SwarmTask> slot) {
+        return slot.stream().filter(task -> task.hasFailedSince(Instant.MIN) && !hasRunSince(task, slot.stream()));
+    }
+
+    static boolean hasRunSince(SwarmTask failed, Stream<SwarmTask> others) {
+        return others.anyMatch(
+                later -> later.timestamp().isAfter(failed.timestamp()) && HAS_RUN.contains(later.state()));
+    }
+
+    /** Returns whether the tasks of some slot have failed repeatedly within the {@link #FAILURE_WINDOW}. */
+    boolean keepsFailing(Instant now, boolean lacksTasks) {
+        Instant windowStart = now.minus(FAILURE_WINDOW);
+        return slots().stream()
+                .anyMatch(slot -> slot.stream()
+                                .filter(task -> task.hasFailedSince(windowStart))
+                                .filter(task -> lacksTasks || !mayBeBootError(task))
+                                .count()
+                        >= REPEATED_FAILURES);
+    }
+
+    /** A booting host rejects tasks or has lost their containers. Such failures are not crashes of the service. */
+    private static boolean mayBeBootError(SwarmTask task) {
+        return task.state() == TaskState.REJECTED || task.hasLostContainer();
+    }
+}
