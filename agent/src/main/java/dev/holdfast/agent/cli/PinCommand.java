@@ -163,6 +163,7 @@ record PinCommand(Output output) implements Subcommand {
                 Optional.of(
                         "it publishes port 53, 80 or 443 or has its own VIP, so"
                                 + " all its clients would depend on a single host.");
+            case JOB -> Optional.of("it is a job that has finished, and updating it may run it again.");
             case UPDATING ->
                 Optional.of(
                         "its update has not finished. Pinning resumes a paused"

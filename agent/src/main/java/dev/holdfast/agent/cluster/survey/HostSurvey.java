@@ -6,6 +6,7 @@ import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
+import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -154,9 +155,14 @@ public record HostSurvey(
         if (!(replies.nodes() instanceof ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> nodes))) {
             return List.of();
         }
+        return hostsAmong(nodes);
+    }
+
+    static List<SwarmNode> hostsAmong(List<SwarmNode> nodes) {
         Comparator<SwarmNode> managersFirst = Comparator.comparing(node -> !node.isManagerByRole());
         return nodes.stream()
-                .filter(node -> node.hostname().isPresent())
+                // Swarm never removes a node that is gone. A host that is merely off gets its priority when it joins.
+                .filter(node -> node.hostname().isPresent() && node.state() != NodeState.DOWN)
                 .sorted(managersFirst.thenComparing(SwarmNode::name))
                 .toList();
     }

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.peer.SettingKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,6 +74,8 @@ public final class ClusterFindings {
         List<Finding> reported = agent.status().stream()
                 .flatMap(status -> status.problems().stream())
                 .flatMap(Finding::flatten)
+                // Many notes, such as one for each starting service, must not crowd out an error.
+                .sorted(Comparator.comparing(Finding::severity))
                 .limit(MAX_PER_HOST)
                 .map(finding -> agent.self() ? finding.asLocal(agent.name()) : finding.asRemote(agent.name()))
                 .toList();
@@ -80,22 +83,25 @@ public final class ClusterFindings {
             findings.add(
                     switch (finding.code()) {
                         case SWARM_NO_LEADER -> QuorumFindings.explain(finding, presence);
-                        case NODE_DOWN, OVERLAY_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST ->
-                            withAgentName(finding, agent);
-                        default -> finding;
+                        case NODE_DOWN, NODE_ON_HOLD, CHECK_PENDING, OVERLAY_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST ->
+                            finding.reworded(toAgentName(finding.subject(), agent), finding.title(), finding.detail());
+                        default ->
+                            finding.failingOn(finding.failsOn().stream()
+                                    .map(name -> toAgentName(name, agent))
+                                    .toList());
                     });
         }
     }
 
-    /** Replaces the Swarm's name for a node with the name of its agent, so that the finding joins that host's others. */
-    private Finding withAgentName(Finding finding, Agent reporter) {
+    /** Returns the agent's name for a Swarm node, so that all findings about one host have the same subject. */
+    private String toAgentName(String nodeName, Agent reporter) {
         return reporter.swarm().stream()
                 .flatMap(swarm -> swarm.membership().nodes().stream())
-                .filter(node -> node.hostname().equals(Optional.of(finding.subject())))
+                .filter(node -> node.hostname().equals(Optional.of(nodeName)))
                 .flatMap(node -> agents.stream().filter(agent -> agent.hostsNode(node)))
                 .findFirst()
-                .map(agent -> finding.reworded(agent.name(), finding.title(), finding.detail()))
-                .orElse(finding);
+                .map(Agent::name)
+                .orElse(nodeName);
     }
 
     private void compareHosts() {

@@ -35,7 +35,8 @@ final class QuorumFindings {
         }
         if (presence.isCutOff()) {
             return noLeader.reworded(
-                    Finding.SWARM, host + " has no contact with a leader of the Swarm", Optional.empty());
+                    Finding.SWARM, host + " has no contact with a leader of the Swarm", Optional.empty())
+                    .failingOn(List.of(host));
         }
         Optional<Agent> healer = presence.findHealer();
         List<String> remedy = new ArrayList<>(presence.lost().isEmpty() ? noLeader.remedy() : List.of());
@@ -58,7 +59,20 @@ final class QuorumFindings {
                         Finding.SWARM,
                         noLeader.title(),
                         noLeader.detail().map(detail -> detail + outlook + lostReplicas))
-                .withRemedy(remedy);
+                .withRemedy(remedy)
+                .failingOn(findManagerHosts(presence));
+    }
+
+    /** Returns the hosts whose failure can cost the Swarm its leader, or all hosts if the managers are unknown. */
+    private static List<String> findManagerHosts(Presence presence) {
+        List<SwarmMembership.ManagerStatus> managers = presence.views()
+                .flatMap(swarm -> swarm.membership().managers().stream())
+                .toList();
+        return presence.agents().stream()
+                .filter(agent ->
+                        managers.isEmpty() || managers.stream().anyMatch(manager -> agent.hostsNode(manager.toNode())))
+                .map(Agent::name)
+                .toList();
     }
 
     /** Returns the findings for a Swarm that Holdfast can't repair, or refuses to. */
@@ -72,7 +86,7 @@ final class QuorumFindings {
                     Finding.SWARM,
                     "No manager of the Swarm answers",
                     "Without one, nothing can be started or moved. Holdfast can't repair that, because a worker has no copy of the Swarm.",
-                    List.of()));
+                    List.of()).failingOn(findManagerHosts(presence)));
         }
         return presence.findHealer().stream()
                 .filter(QuorumFindings::reportsObstacle)

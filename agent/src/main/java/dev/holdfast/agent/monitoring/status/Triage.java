@@ -1,12 +1,13 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.swarm.core.cluster.Excerpt;
-import dev.holdfast.swarm.core.finding.Advice;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.RootCauses;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.services.ServiceHealth;
+import dev.holdfast.swarm.core.services.TaskHistory;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -41,7 +42,7 @@ final class Triage {
     private final Optional<World> world;
     private final TaskMap taskMap;
     private final List<TaskMap.Node> away;
-    private final List<TaskMap.Node> forgotten;
+    private final Optional<StaleNodes> stale;
 
     private Triage(PlannedWork planned, Optional<World> world) {
         this.planned = planned;
@@ -51,10 +52,7 @@ final class Triage {
                 .orElse(TaskMap.EMPTY);
         this.away = nodesOf(member ->
                 member.isMember() && (member.maintenance() || planned.absent().contains(member.name())));
-        this.forgotten = nodesOf(member -> !member.isMember()).stream()
-                .filter(node -> node.downSince().isPresent()
-                        && !nodesOf(Member::isMember).contains(node))
-                .toList();
+        this.stale = world.filter(World::hasLeader).map(known -> new StaleNodes(known, planned.members()));
     }
 
     /** Judges this host's findings. That needs the placement of the services, which its report does not carry. */
@@ -64,6 +62,8 @@ final class Triage {
         Stream<Finding> judged = findings.stream()
                 .filter(finding -> !(repairing && SIDE_EFFECTS_OF_REPAIR.contains(finding.code())))
                 .filter(finding -> !triage.isPlanned(finding))
+                .filter(finding ->
+                        triage.stale.filter(nodes -> nodes.explains(finding)).isEmpty())
                 .map(triage::noteIfHarmless);
         return Stream.concat(judged, triage.reminders()).toList();
     }
@@ -93,13 +93,16 @@ final class Triage {
         if (planned.inMaintenance() && isExcusedByMaintenance(finding.code())) {
             return true;
         }
-        List<String> silentNodes = Stream.concat(away.stream(), forgotten.stream())
-                .map(TaskMap.Node::host)
-                .toList();
+        List<String> awayHosts = away.stream().map(TaskMap.Node::host).toList();
         return switch (finding.code()) {
-            case NO_FAULT_TOLERANCE, CHECK_PENDING -> planned.inMaintenance() || !silentNodes.isEmpty();
-            case NODE_DOWN, OVERLAY_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST, NODE_RETURN_UNPROTECTED ->
-                silentNodes.contains(finding.subject());
+            case NO_FAULT_TOLERANCE ->
+                planned.inMaintenance() || (!finding.failsOn().isEmpty() && awayHosts.containsAll(finding.failsOn()));
+            case NODE_DOWN,
+                    CHECK_PENDING,
+                    OVERLAY_BROKEN,
+                    DOCKER_RULES_MISSING,
+                    OVERLAY_PACKETS_LOST,
+                    NODE_RETURN_UNPROTECTED -> awayHosts.contains(finding.subject());
             default -> false;
         };
     }
@@ -128,7 +131,18 @@ final class Triage {
                         .isEmpty();
         boolean inessential =
                 service.filter(found -> !found.spec().isEssential()).isPresent();
-        return hostReboots || inessential || (serves && nodesComeOrGo()) ? finding.asNote() : finding;
+        boolean temporary = (hostReboots || (serves && nodesComeOrGo()))
+                && service.filter(this::cannotStart).isEmpty();
+        return inessential || temporary ? finding.asNote() : finding;
+    }
+
+    /** A bad image or an impossible constraint has nothing to do with hosts that come and go. */
+    private boolean cannotStart(TaskMap.Service service) {
+        return world.flatMap(World::workload)
+                .map(workload ->
+                        new TaskHistory(SwarmTask.byService(workload.tasks()).apply(service.spec())))
+                .filter(TaskHistory::cannotStart)
+                .isPresent();
     }
 
     /** Returns whether this node is drained, which is how an operator keeps work and the address off a host. */
@@ -150,12 +164,7 @@ final class Triage {
 
     /** Returns what the operator's own steps have left open. */
     private Stream<Finding> reminders() {
-        Stream<Finding> notRemoved = forgotten.stream()
-                .map(node -> new Finding(
-                        FindingCode.NODE_NOT_REMOVED,
-                        node.host(),
-                        node.host() + " is forgotten, but is still a node of the Swarm",
-                        Advice.removeNode(node.host())));
+        Stream<Finding> notRemoved = stale.stream().flatMap(StaleNodes::findings);
         Stream<Finding> dependents = nodesOf(member -> member.isMember() && member.maintenance()).stream()
                 .flatMap(node -> findDependents(node).stream());
         return Stream.concat(notRemoved, dependents);
@@ -182,12 +191,15 @@ final class Triage {
                 FindingCode.HOST_IN_MAINTENANCE,
                 node.host(),
                 node.host() + " is in maintenance",
-                "While it is off or drained, these wait for it: " + Excerpt.join(", ", names) + ".",
+                "These services are down while it is off or drained: " + Excerpt.join(", ", names) + ".",
                 List.of()));
     }
 
     private Set<String> allowedNodes(TaskMap.Service service) {
-        return taskMap.nodes().keySet().stream()
+        return taskMap.nodes().values().stream()
+                .filter(node -> node.active() || away.contains(node))
+                .filter(node -> stale.filter(nodes -> nodes.isStale(node)).isEmpty())
+                .map(TaskMap.Node::id)
                 .filter(service::isAllowedOn)
                 .collect(Collectors.toCollection(HashSet::new));
     }

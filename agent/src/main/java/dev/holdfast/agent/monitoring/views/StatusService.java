@@ -5,6 +5,7 @@ import dev.holdfast.agent.monitoring.status.AgentStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
+import dev.holdfast.agent.monitoring.status.StaleNodes;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
@@ -100,7 +101,11 @@ public final class StatusService {
                         && known.stream().flatMap(peer -> peer.name().stream()).noneMatch(name::equals))
                 .sorted()
                 .map(PeersStatus.Peer::neverContacted);
-        return Stream.concat(known.stream(), unknown).toList();
+        Optional<StaleNodes> stale = status.healing()
+                .map(healing -> new StaleNodes(healing.round().world(), status.plannedWork().members()));
+        return Stream.concat(known.stream(), unknown)
+                .filter(peer -> stale.filter(nodes -> nodes.explains(peer)).isEmpty())
+                .toList();
     }
 
     /** Handles another agent's status request. */

@@ -68,6 +68,11 @@ public final class WorldFixtures {
         List<SwarmNode> nodes = IntStream.rangeClosed(1, managerCount)
                 .mapToObj(number -> managerNode(number, number <= voterCount))
                 .toList();
+        return withNodes(world, nodes);
+    }
+
+    /** Returns the world after a poll in which the leader lists the given nodes. This host is the node n1. */
+    static World withNodes(World world, List<SwarmNode> nodes) {
         return pollOnce(world, snapshot(SwarmState.HAS_LEADER, Optional.empty(), nodes));
     }
 

@@ -20,7 +20,7 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
         NODE,
         /** Whether the desired number of tasks run. */
         TASKS,
-        /** The tasks of a service fail again and again. */
+        /** The tasks of a service keep failing, or never become healthy. */
         CRASH_LOOP,
         /** A service publishes a port, but its tasks have completed or fit on no node. */
         PORT_WITHOUT_TASK,

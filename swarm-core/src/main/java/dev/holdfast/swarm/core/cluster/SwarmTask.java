@@ -55,9 +55,8 @@ public record SwarmTask(
 
     /** Indexes the tasks, and returns a function that looks up all tasks in the same slot as a given task. */
     public static Function<SwarmTask, List<SwarmTask>> bySlot(List<SwarmTask> tasks) {
-        Function<SwarmTask, String> slot = task -> task.serviceId() + " " + task.slotKey();
-        Map<String, List<SwarmTask>> groups = tasks.stream().collect(Collectors.groupingBy(slot));
-        return task -> groups.getOrDefault(slot.apply(task), List.of());
+        Map<String, List<SwarmTask>> groups = tasks.stream().collect(Collectors.groupingBy(SwarmTask::serviceSlotKey));
+        return task -> groups.getOrDefault(task.serviceSlotKey(), List.of());
     }
 
     /** Returns whether the task is assigned to the given node. */
@@ -78,6 +77,11 @@ public record SwarmTask(
     /** Returns a key that a task shares with its replacements within one service. */
     public String slotKey() {
         return slot == 0 ? nodeId.orElse("unassigned") : Integer.toString(slot);
+    }
+
+    /** Returns a key that a task shares with its replacements, and with no task of another service. */
+    public String serviceSlotKey() {
+        return serviceId + " " + slotKey();
     }
 
     /** Returns whether the orchestrator wants the task to run or to complete. */

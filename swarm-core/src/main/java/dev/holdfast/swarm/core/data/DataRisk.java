@@ -101,9 +101,13 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
     /** Returns whether a leader could start the service without its data on any node. A lost one may return. */
     public boolean mayMove(TaskMap taskMap) {
         // Swarm never replaces the task of a one-shot service (restart policy "none").
-        return !spec().oneShot()
-                && taskMap.nodes().keySet().stream()
-                        .anyMatch(node -> taskMap.mayStart(service, node) && lacksData(service, node, taskMap));
+        return !spec().oneShot() && mayStartWithoutData(taskMap);
+    }
+
+    /** Returns whether a new task, such as the next run of a cron job, could start on a node without the data. */
+    public boolean mayStartWithoutData(TaskMap taskMap) {
+        return taskMap.nodes().keySet().stream()
+                .anyMatch(node -> taskMap.mayStart(service, node) && lacksData(service, node, taskMap));
     }
 
     private static Kind classify(List<String> dataHosts, TaskMap taskMap) {

@@ -41,6 +41,8 @@ public record PinCandidate(
         ENTRY_POINT,
         /** A pin would resume a paused update and cost its rollback. It is pinned only if the user names it. */
         UPDATING,
+        /** The service is a job between runs, which a pin may start again. It is pinned only if the user names it. */
+        JOB,
         /** The replicas have their own data on several hosts. */
         SEVERAL_HOSTS,
         /** Swarm has moved the service already, and the user has not chosen between its volumes. */
@@ -67,9 +69,11 @@ public record PinCandidate(
         Optional<TaskMap.Service> service = taskMap.findService(spec.name());
         DataNodes data = service.map(taskMap::dataNodesOf).orElse(DataNodes.EMPTY);
         boolean atRisk = service.filter(placed -> DataRisk.needsConstraint(placed, taskMap))
-                .filter(placed -> !spec.oneShot() || taskMap.isRunning(placed))
                 .isPresent();
         Status status = classify(spec, atRisk, data);
+        if (status == Status.AT_RISK && spec.oneShot() && !taskMap.isRunning(service.orElseThrow())) {
+            status = Status.JOB;
+        }
         List<String> hosts =
                 Stream.concat(data.current().stream(), data.former().stream()).toList();
         Optional<String> pin = status.needsPin() && hosts.size() == 1

@@ -167,7 +167,7 @@ public final class DataFindings {
                         "When " + node.name() + " returns, two tasks may share a volume",
                         "These may still run there: "
                                 + Excerpt.join(", ", Writers.of(world).namesOn(node))
-                                + ". Under the policy observe, Holdfast does not hold the node back.",
+                                + ". Holdfast does not pause the node, because the policy is observe.",
                         "docker node update --availability pause " + taskMap.hostOf(node.id())
                                 + "   # and active again, once its old tasks have ended"))
                 .toList();
@@ -184,14 +184,15 @@ public final class DataFindings {
                         FindingCode.NODE_ON_HOLD,
                         node.name(),
                         "Holdfast has " + (node.isDrainedByHoldfast() ? "drained " : "paused ") + node.name(),
-                        "That lasts until its old tasks have ended, so that no volume gets two writers.",
+                        "Holdfast activates the node once its old tasks have stopped, so that no volume has two writers.",
                         List.of()))
                 .toList();
     }
 
     private static Optional<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
         List<DataRisk> risks = DataRisk.findAll(taskMap).stream()
-                .filter(risk -> risk.mayMove(taskMap))
+                .filter(risk -> risk.mayMove(taskMap)
+                        || (PlacementFindings.isJob(risk.spec(), world) && risk.mayStartWithoutData(taskMap)))
                 .toList();
         // The pin of a heal ends, so it does not end the warning.
         Stream<SwarmService> pinnedByHeal =
@@ -204,21 +205,21 @@ public final class DataFindings {
         }
         // The subject changes with the list, so that a further service gets a message of its own.
         String subject = services.size() == 1 ? services.getFirst().name() : services.size() + " services";
-        String title = subject + (services.size() == 1 ? " is not tied to its data" : " are not tied to their data");
+        String title = subject + (services.size() == 1 ? " is not pinned to its data" : " are not pinned to their data");
         String detail =
-                "Any reboot, crash or update can start these without their data: " + names(services.stream()) + ".";
+                "After a reboot, crash or update, Swarm may start these services on a host without their data: " + names(services.stream()) + ".";
         String unpinnable =
-                names(risks.stream().filter(risk -> risk.pin().isEmpty()).map(DataRisk::spec));
+                names(risks.stream().filter(risk -> risk.pin().isEmpty() && risk.mayMove(taskMap)).map(DataRisk::spec));
         if (!unpinnable.isEmpty()) {
-            detail += " A heal could not protect " + unpinnable
+            detail += " A recovery could not protect " + unpinnable
                     + (world.policy().forcesAutomatically()
-                            ? ", so Holdfast may not heal a lost quorum by itself."
+                            ? ", so Holdfast may not recover a lost quorum automatically."
                             : ".");
         }
         List<String> names = services.stream().map(SwarmService::name).toList();
         boolean allAreLeftOut = world.workload().stream()
                 .flatMap(workload -> workload.services().stream())
-                .filter(PinCandidate::isEntryPoint)
+                .filter(service -> PinCandidate.isEntryPoint(service) || service.oneShot())
                 .map(SwarmService::name)
                 .toList()
                 .containsAll(names);

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * @param host the host that reported the problem; empty if the problem only shows when hosts are compared
  * @param remote whether the texts were received from another host
  * @param outage whether the subject is a service that serves nobody, which is worse than its other faults
- * @param failsOn the hosts on which that service fails by itself; empty if the fault may lie on any host
+ * @param failsOn the hosts or services, apart from the subject, whose failure would explain this finding
  * @param effects the findings that this problem causes; see {@link RootCauses}
  */
 public record Finding(
@@ -143,7 +143,7 @@ public record Finding(
                 code, severity, subject, title, detail, remedy, host, remote, servesNobody, failsOn, effects);
     }
 
-    Finding failingOn(List<String> hosts) {
+    public Finding failingOn(List<String> hosts) {
         return new Finding(code, severity, subject, title, detail, remedy, host, remote, outage, hosts, effects);
     }
 

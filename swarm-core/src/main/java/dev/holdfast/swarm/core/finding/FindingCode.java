@@ -34,7 +34,7 @@ public enum FindingCode implements LabelledEnum {
     HOST_NOT_JOINED(Severity.WARNING),
     /** A host is in maintenance, and some services cannot run on any other host. */
     HOST_IN_MAINTENANCE(Severity.NOTE),
-    /** A host was removed with {@code holdfast forget}, but the Swarm still lists its node. */
+    /** The Swarm still lists a leftover node that is down. This is only a note unless the node is a manager. */
     NODE_NOT_REMOVED(Severity.WARNING),
     /** Two running hosts have the same name, usually because a disk was cloned. */
     DUPLICATE_NAME(Severity.ERROR),

@@ -1,6 +1,8 @@
 package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -48,11 +50,12 @@ public final class Findings {
                         "The reason: " + Plan.internalError(e).explanation() + "."));
             }
         }
+        findings.replaceAll(finding -> locate(finding, world));
         Optional<Finding> stopped = RecoveryOutcome.of(world).flatMap(outcome -> checkRecovery(outcome, host));
         stopped.ifPresent(findings::add);
         round.plans().forEach((rule, plan) -> {
             if (rule != Rules.RECOVER || stopped.isEmpty()) {
-                checkRefusal(rule, plan, world, host).ifPresent(findings::add);
+                checkRefusal(rule, plan, world, host).ifPresent(finding -> findings.add(finding.failingOn(List.of(host))));
             }
         });
 
@@ -92,6 +95,28 @@ public final class Findings {
         };
     }
 
+    /** Names the managers or services whose failure would explain the finding, for {@link RootCauses}. */
+    private static Finding locate(Finding finding, World world) {
+        return switch (finding.code()) {
+            case NO_FAULT_TOLERANCE ->
+                finding.failingOn(world.nodes().stream()
+                        .filter(node -> node.isManagerByRole() && (!node.isHealthy() || node.isOutsideRaft()))
+                        .map(SwarmNode::name)
+                        .toList());
+            case PORTS_UNREACHABLE -> {
+                List<Integer> ports = world.addressTracking().assessments().values().stream()
+                        .flatMap(assessment -> assessment.portStatus().missingPorts().stream())
+                        .toList();
+                yield finding.failingOn(world.workload().stream()
+                        .flatMap(workload -> workload.services().stream())
+                        .filter(service -> service.ports().stream().anyMatch(port -> ports.contains(port.port())))
+                        .map(SwarmService::name)
+                        .toList());
+            }
+            default -> finding;
+        };
+    }
+
     /** Reports a rule that keeps refusing its repair. */
     private static Optional<Finding> checkRefusal(Rules rule, Plan plan, World world, String host) {
         // A refused force is already explained in the finding about the missing leader.
@@ -105,7 +130,7 @@ public final class Findings {
         return Optional.of(new Finding(
                 FindingCode.REPAIR_BLOCKED,
                 rule.label(),
-                "Holdfast leaves a repair on " + host + " to you",
+                "Holdfast cannot complete a repair on " + host,
                 "The reason: " + plan.explanation() + ".",
                 remedy(plan.reason(), world)));
     }

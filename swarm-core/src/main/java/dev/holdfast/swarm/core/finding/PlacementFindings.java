@@ -39,17 +39,19 @@ final class PlacementFindings {
         for (TaskMap.Service service : taskMap.services()) {
             DataNodes dataHosts = taskMap.dataNodesOf(service);
             if (isWaitingToMoveBack(service, taskMap)) {
-                findings.add(waitingFinding(service.spec(), dataHosts.former().getFirst(), taskMap));
+                findings.add(waitingFinding(service.spec(), dataHosts.former().getFirst(), world));
                 continue;
             }
             if (!dataHosts.former().isEmpty()) {
-                findings.add(movedFinding(service.spec(), dataHosts, taskMap));
+                Finding moved = movedFinding(service.spec(), dataHosts, world);
+                // Nothing is down when a job runs elsewhere, and service-not-pinned already warns about it.
+                findings.add(isJob(service.spec(), world) ? moved.asNote() : moved);
             }
 
             if (isWaitingForHost(service, taskMap)
                     && !availableHosts.containsAll(dataHosts.current())
                     && !isBetweenRuns(service.spec(), world)) {
-                findings.add(waitingFinding(service.spec(), dataHosts.current().getFirst(), taskMap));
+                findings.add(waitingFinding(service.spec(), dataHosts.current().getFirst(), world));
             } else if (service.spec().isPinned()) {
                 findings.add(pinnedFinding(service.spec()));
             }
@@ -74,8 +76,8 @@ final class PlacementFindings {
                 FindingCode.TEMPORARY_PIN,
                 spec.name(),
                 "Holdfast has pinned " + spec.name() + " to " + spec.labels().get(SwarmService.PIN_LABEL),
-                "That keeps it with its data until the repair is over, and costs its docker service rollback. A docker stack deploy removes the pin too early.",
-                List.of());
+                "The pin keeps the service with its data until the recovery is complete. Do not run docker stack deploy until then, because that removes the pin. The pin also replaces the version that docker service rollback would restore.",
+                List.of()).failingOn(List.of(spec.labels().getOrDefault(SwarmService.PIN_LABEL, "")));
     }
 
     /** Returns whether the service is stopped because it is constrained to one data host, which accepts no tasks. */
@@ -96,17 +98,17 @@ final class PlacementFindings {
         return hostConstraints(spec).contains(SwarmService.constraintFor(host));
     }
 
-    private static Finding waitingFinding(SwarmService spec, String dataHost, TaskMap taskMap) {
-        List<String> remedy = new ArrayList<>(stepsToMakeAvailable(dataHost, taskMap));
+    private static Finding waitingFinding(SwarmService spec, String dataHost, World world) {
+        List<String> remedy = new ArrayList<>(stepsToMakeAvailable(dataHost, world));
         remedy.add("or start it elsewhere without its data:");
         remedy.add(updateCommand(spec, hostConstraints(spec), abandonOption(List.of(dataHost))));
-        String text = "That host has its data.";
+        String text = "Its data is on " + dataHost + ".";
         if (spec.isPinned()) {
-            text +=
-                    " Holdfast has pinned it there, which costs its docker service rollback. A docker stack deploy removes the pin.";
+            text += " Do not run docker stack deploy in the meantime, because that removes Holdfast's temporary pin.";
         }
-        return new Finding(
-                FindingCode.DATA_HOST_UNAVAILABLE, spec.name(), spec.name() + " waits for " + dataHost, text, remedy);
+        String title = spec.name() + " is down until " + dataHost + " is available";
+        return new Finding(FindingCode.DATA_HOST_UNAVAILABLE, spec.name(), title, text, remedy)
+                .failingOn(List.of(dataHost));
     }
 
     /** Reports a service that is back with its original data, but has written to another host's volume meanwhile. */
@@ -124,7 +126,8 @@ final class PlacementFindings {
     }
 
     /** Reports a service that has left data on another host. The operator can move it back, or abandon that data. */
-    private static Finding movedFinding(SwarmService spec, DataNodes dataHosts, TaskMap taskMap) {
+    private static Finding movedFinding(SwarmService spec, DataNodes dataHosts, World world) {
+        TaskMap taskMap = world.persistentState().taskMap();
         if (dataHosts.returned() && dataHosts.current().size() == 1) {
             return returnedFinding(spec, dataHosts, taskMap);
         }
@@ -135,7 +138,7 @@ final class PlacementFindings {
         if (dataHosts.current().size() == 1) {
             String dataHost = dataHosts.former().getFirst();
             remedy.add("to go back to the data on " + dataHost + ", without what was written since:");
-            remedy.addAll(stepsToMakeAvailable(dataHost, taskMap));
+            remedy.addAll(stepsToMakeAvailable(dataHost, world));
             remedy.add(updateCommand(spec, hostConstraints(spec), constraintOption(dataHost, taskMap)));
             stayOption = optionToStayOn(dataHosts.current().getFirst(), spec, taskMap);
         }
@@ -152,12 +155,25 @@ final class PlacementFindings {
     }
 
     /** Returns the steps that let the host accept tasks. Without them, a constraint would only stop the service. */
-    private static List<String> stepsToMakeAvailable(String host, TaskMap taskMap) {
-        Optional<TaskMap.Node> node = findLiveNode(host, taskMap);
+    private static List<String> stepsToMakeAvailable(String host, World world) {
+        Optional<TaskMap.Node> node = findLiveNode(host, world.persistentState().taskMap());
         if (node.isEmpty()) {
-            return List.of("bring " + host + " back");
+            return List.of("Power on " + host + ", and make sure that Docker is running.");
+        }
+        if (world.node(node.get().id()).filter(SwarmNode::isCordoned).isPresent()) {
+            return List.of("Wait until the old tasks on " + host + " have stopped, and do not activate it before then.");
         }
         return node.get().active() ? List.of() : List.of("docker node update --availability active " + host);
+    }
+
+    /** Returns whether the service is a periodic job, or is never restarted and has completed a run. */
+    static boolean isJob(SwarmService spec, World world) {
+        return spec.template().periodic()
+                || world.workload().stream()
+                        .filter(workload -> workload.services().stream()
+                                .anyMatch(listed -> listed.id().equals(spec.id()) && listed.oneShot()))
+                        .flatMap(workload -> workload.tasks().stream())
+                        .anyMatch(task -> task.serviceId().equals(spec.id()) && task.state() == TaskState.COMPLETE);
     }
 
     /** Returns the constraints that bind the service to particular hosts: its pin, or else the user's constraints. */

@@ -18,6 +18,7 @@ import static dev.holdfast.swarm.core.finding.FindingCode.HOST_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
 import static dev.holdfast.swarm.core.finding.FindingCode.LARGE_PACKETS_LOST;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
+import static dev.holdfast.swarm.core.finding.FindingCode.NODE_NOT_REMOVED;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_ON_HOLD;
 import static dev.holdfast.swarm.core.finding.FindingCode.NO_FAILOVER_TARGET;
 import static dev.holdfast.swarm.core.finding.FindingCode.NO_FAULT_TOLERANCE;
@@ -62,16 +63,12 @@ public final class RootCauses {
         /** The subject of the cause is the whole Swarm. */
         WHOLE_SWARM,
 
-        /** The subject of the effect is the whole Swarm. */
-        ON_WHOLE_SWARM,
-        /** Both findings have the same subject. */
+        /** Like {@link #WHOLE_SWARM}, for an effect that concerns the whole Swarm or a lost host. */
+        WHOLE_SWARM_OR_HOST,
+        /** The subject of the cause is the subject of the effect, or is listed in its {@code failsOn}. */
         SAME_SUBJECT,
         /** The same host reported both findings. */
-        SAME_HOST,
-        /** The effect is about a service that fails only on hosts with such a cause. */
-        ON_FAULTY_HOSTS,
-        /** The effect is tied to no host, as with a port in the mesh. */
-        UNLOCATED
+        SAME_HOST
     }
 
     /**
@@ -84,7 +81,7 @@ public final class RootCauses {
             this(causes, match, Set.of(effects));
         }
 
-        boolean explains(Finding cause, Finding effect, List<Finding> all) {
+        boolean explains(Finding cause, Finding effect) {
             // Severities are declared from the most severe to the least.
             boolean effectIsMoreSevere = cause.severity().compareTo(effect.severity()) > 0;
             if (!causes.contains(cause.code()) || effectIsMoreSevere) {
@@ -94,17 +91,13 @@ public final class RootCauses {
                 case ALWAYS -> true;
                 case WHOLE_SWARM -> cause.subject().equals(Finding.SWARM);
 
-                case ON_WHOLE_SWARM -> effect.subject().equals(Finding.SWARM);
-                case SAME_SUBJECT -> cause.subject().equals(effect.subject());
+                case WHOLE_SWARM_OR_HOST ->
+                    cause.subject().equals(Finding.SWARM)
+                            && (effect.subject().equals(Finding.SWARM)
+                                    || !effect.failsOn().isEmpty());
+                case SAME_SUBJECT ->
+                    cause.subject().equals(effect.subject()) || effect.failsOn().contains(cause.subject());
                 case SAME_HOST -> cause.host().equals(effect.host());
-                case ON_FAULTY_HOSTS ->
-                    effect.failsOn().contains(cause.subject())
-                            && all.stream()
-                                    .filter(other -> causes.contains(other.code()))
-                                    .map(Finding::subject)
-                                    .toList()
-                                    .containsAll(effect.failsOn());
-                case UNLOCATED -> effect.failsOn().isEmpty();
             };
         }
     }
@@ -116,7 +109,17 @@ public final class RootCauses {
 
     /** The symptoms of a Swarm that has lost a node. */
     private static final Set<FindingCode> LOST_NODE_SYMPTOMS =
-            Set.of(NO_FAULT_TOLERANCE, SERVICE_DEGRADED, SERVICE_STARTING, CHECK_PENDING, SERVICE_UNREACHABLE, REPAIR_BLOCKED);
+            Set.of(NO_FAULT_TOLERANCE, SERVICE_DEGRADED, SERVICE_STARTING, SERVICE_UNREACHABLE, REPAIR_BLOCKED);
+
+    /** The symptoms of a lost host that can appear before Swarm marks its node as down. */
+    private static final Set<FindingCode> LOST_HOST_SYMPTOMS = Set.of(
+            DATA_HOST_UNAVAILABLE,
+            TEMPORARY_PIN,
+            NODE_ON_HOLD,
+            NODE_NOT_REMOVED,
+            NO_FAULT_TOLERANCE,
+            SERVICE_STARTING,
+            CHECK_PENDING);
 
     /** The known links in order of precedence. The first match determines the cause of a finding. */
     private static final List<Link> LINKS = List.of(
@@ -139,19 +142,17 @@ public final class RootCauses {
             // Failures of the Swarm.
             new Link(Set.of(TWO_LEADERS), Match.ALWAYS, HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NO_LEADER),
             new Link(
-                    Set.of(HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NODE_UNHEALTHY), Match.ON_WHOLE_SWARM, SWARM_NO_LEADER),
+                    Set.of(HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NODE_UNHEALTHY), Match.SAME_SUBJECT, SWARM_NO_LEADER),
             new Link(Set.of(SWARM_NO_LEADER), Match.WHOLE_SWARM, SWARM_NO_LEADER),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, NODE_DOWN, OVERLAY_BROKEN),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, RECOVERY_BLOCKED, DATA_HOST_UNAVAILABLE, TEMPORARY_PIN, NODE_ON_HOLD),
-            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, LOST_NODE_SYMPTOMS),
+            new Link(LEADER_FAILURES, Match.WHOLE_SWARM_OR_HOST, LOST_NODE_SYMPTOMS),
             new Link(Set.of(TWO_LEADERS), Match.ALWAYS, FORCED_EXTERNALLY, SPLIT_BRAIN_RISK),
             new Link(Set.of(DATA_HOST_UNAVAILABLE), Match.SAME_SUBJECT, SERVICE_DEGRADED),
-            new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, NODE_ON_HOLD),
-            new Link(Set.of(NODE_DOWN), Match.ALWAYS, DATA_HOST_UNAVAILABLE, TEMPORARY_PIN),
-            new Link(HOST_FAILURES, Match.ALWAYS, DATA_HOST_UNAVAILABLE, TEMPORARY_PIN, NODE_ON_HOLD),
-            new Link(Set.of(NODE_DOWN), Match.UNLOCATED, LOST_NODE_SYMPTOMS),
-            new Link(Set.of(NODE_DOWN), Match.ON_FAULTY_HOSTS, LOST_NODE_SYMPTOMS),
-            new Link(HOST_FAILURES, Match.ALWAYS, NO_FAULT_TOLERANCE, SERVICE_STARTING, CHECK_PENDING),
+            new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, LOST_NODE_SYMPTOMS),
+            new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, LOST_HOST_SYMPTOMS),
+            new Link(HOST_FAILURES, Match.SAME_SUBJECT, LOST_HOST_SYMPTOMS),
+            new Link(Set.of(NODE_NOT_REMOVED), Match.SAME_SUBJECT, NO_FAULT_TOLERANCE),
             // A manual --force-new-cluster is listed under the damage that it has done.
             new Link(Set.of(CHANGES_DISCARDED, FORCED_DESPITE_QUORUM), Match.ALWAYS, FORCED_EXTERNALLY),
             new Link(Set.of(FORCED_EXTERNALLY), Match.ALWAYS, NO_FAULT_TOLERANCE),
@@ -159,21 +160,15 @@ public final class RootCauses {
             new Link(Set.of(FIREWALL_DROPS, LARGE_PACKETS_LOST), Match.ALWAYS, OVERLAY_PACKETS_LOST),
             new Link(Set.of(SUBNET_OVERLAP), Match.ALWAYS, SERVICE_UNREACHABLE, OVERLAY_BROKEN, PORTS_UNREACHABLE),
             new Link(
-                    Set.of(DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST),
-                    Match.UNLOCATED,
-                    SERVICE_UNREACHABLE,
-                    PORTS_UNREACHABLE),
-            new Link(Set.of(OVERLAY_BROKEN), Match.UNLOCATED, SERVICE_UNREACHABLE, REPAIR_BLOCKED),
-            new Link(
                     Set.of(DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST, OVERLAY_BROKEN),
-                    Match.ON_FAULTY_HOSTS,
-                    SERVICE_UNREACHABLE),
-            new Link(Set.of(DOCKER_RULES_MISSING), Match.ON_FAULTY_HOSTS, SERVICE_DEGRADED),
+                    Match.SAME_SUBJECT,
+                    SERVICE_UNREACHABLE,
+                    PORTS_UNREACHABLE,
+                    REPAIR_BLOCKED),
+            new Link(Set.of(DOCKER_RULES_MISSING), Match.SAME_SUBJECT, SERVICE_DEGRADED),
             new Link(Set.of(SERVICE_DEGRADED), Match.SAME_SUBJECT, SERVICE_UNREACHABLE),
-            new Link(Set.of(SERVICE_UNREACHABLE), Match.ALWAYS, REPAIR_BLOCKED),
             // Addresses.
-            new Link(Set.of(SERVICE_DEGRADED), Match.ALWAYS, PORTS_UNREACHABLE),
-            new Link(Set.of(SERVICE_UNREACHABLE), Match.ALWAYS, PORTS_UNREACHABLE),
+            new Link(Set.of(SERVICE_DEGRADED, SERVICE_UNREACHABLE), Match.SAME_SUBJECT, PORTS_UNREACHABLE),
             new Link(Set.of(VIP_NOT_SERVED), Match.ALWAYS, VIP_LABEL_MISPLACED),
             new Link(Set.of(TWO_MASTERS), Match.ALWAYS, VIP_CONFLICT, ADVERTISEMENTS_REJECTED, ADVERTISEMENTS_REWRITTEN),
             new Link(Set.of(HOST_UNREACHABLE, HOST_NOT_JOINED, INSTANCE_FAULT), Match.ALWAYS, NO_FAILOVER_TARGET));
@@ -285,7 +280,7 @@ public final class RootCauses {
     private static Stream<Finding> possibleCauses(Finding effect, List<Finding> findings) {
         Stream<Finding> linked = LINKS.stream()
                 .filter(link -> link.effects().contains(effect.code()))
-                .flatMap(link -> findings.stream().filter(cause -> link.explains(cause, effect, findings)));
+                .flatMap(link -> findings.stream().filter(cause -> link.explains(cause, effect)));
         Stream<Finding> earlierDuplicates = findings.stream()
                 .takeWhile(other -> !other.equals(effect))
                 .filter(other -> isSameFailure(other, effect));

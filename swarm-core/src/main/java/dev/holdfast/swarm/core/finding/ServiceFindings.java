@@ -55,13 +55,18 @@ public final class ServiceFindings {
     }
 
     private static Finding toFinding(Key key, List<CheckResult> faults, World world) {
-        String detail = "Seen: "
+        String detail = "Details: "
                 + Excerpt.join(
                         "; ", faults.stream().map(CheckResult::text).distinct().toList()) + ".";
         FindingCode code = key.code();
         String name = key.subject();
         return switch (code) {
-            case SERVICE_STARTING -> new Finding(code, name, name + " is starting", detail, List.of());
+            case SERVICE_STARTING -> {
+                boolean starting = faults.stream().anyMatch(CheckResult::concernsTaskCount);
+                String title = starting ? name + " is starting" : "The ports of " + name + " are still being checked";
+                yield new Finding(code, name, title, detail, List.of())
+                        .failingOn(starting ? findHostsToBlame(name, faults, world) : hostsOf(faults, world));
+            }
             case CHECK_PENDING ->
                 new Finding(
                         code,
@@ -71,21 +76,21 @@ public final class ServiceFindings {
                                 : name + " has not reported to the Swarm leader yet",
                         List.of());
             case NODE_DOWN ->
-                new Finding(code, name, "The Swarm's leader does not hear Docker on " + name, Advice.remedy(code));
+                new Finding(code, name, "The Swarm leader receives no heartbeats from " + name, "Power on " + name + ", start Docker, and check that it can reach the managers on TCP port 2377.");
             case OVERLAY_BROKEN ->
-                new Finding(code, name, "The overlay networks don't work on " + name, detail, Advice.remedy(code));
+                new Finding(code, name, "The overlay networks are not working on " + name, detail, Advice.remedy(code));
             case DOCKER_RULES_MISSING ->
                 new Finding(
                         code,
                         name,
-                        "Docker's firewall rules are gone on " + name,
+                        "Docker's firewall rules are missing on " + name,
                         detail,
                         "sudo systemctl restart docker   # on " + name + ", and after each reload of its firewall");
             case OVERLAY_PACKETS_LOST ->
                 new Finding(
                         code,
                         name,
-                        "Overlay packets to or from " + name + " are lost",
+                        "Overlay packets to or from " + name + " are being dropped",
                         detail
                                 + world.addressTracking()
                                         .overlayPort()
@@ -102,7 +107,7 @@ public final class ServiceFindings {
                                 + "   # if that is intended; with its mode, as you published it");
             case SERVICE_UNREACHABLE ->
                 unreached(name, faults, detail, world)
-                        .failingOn(usesMesh(name, world) ? List.of() : hostsOf(faults, world))
+                        .failingOn(findHostsOnPath(name, faults, world))
                         .withOutage(
                                 faults.stream().anyMatch(fault -> fault.nodeId().isPresent())
                                         && !PortCheck.answersAnywhere(name, world));
@@ -112,15 +117,15 @@ public final class ServiceFindings {
                                 code,
                                 name,
                                 "Docker does not list the services",
-                                "Holdfast can't check them.",
+                                "Holdfast cannot monitor them.",
                                 "docker service ls")
                         : new Finding(
                                         code,
                                         name,
-                                        name + (hasRunningTask(name, world) ? " has lost tasks" : " does not run"),
+                                        name + (hasRunningTask(name, world) ? " is degraded" : " is not running"),
                                         detail,
                                         remedyForMissingTasks(name, world))
-                                .failingOn(namesOf(failedTasks(name, world).map(SwarmTask::nodeId), world))
+                                .failingOn(findHostsToBlame(name, faults, world))
                                 .withOutage(!hasRunningTask(name, world));
         };
     }
@@ -132,7 +137,7 @@ public final class ServiceFindings {
                 && hosts.size()
                         == world.nodes().stream().filter(SwarmNode::isReady).count();
         String where = everywhere ? " on every host" : " on " + Excerpt.join(", ", hosts);
-        String title = hosts.isEmpty() ? name + " can't be reached" : "Connections to " + name + " fail" + where;
+        String title = hosts.isEmpty() ? name + " is unreachable" : "Connections to " + name + " fail" + where;
         if (faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.SERVICE_NAME)) {
             return new Finding(
                     FindingCode.SERVICE_UNREACHABLE, name, title, detail, "docker service update --force " + name);
@@ -180,6 +185,49 @@ public final class ServiceFindings {
         return servicesNamed(name, world).flatMap(service -> new TaskHistory(tasksOf(service, world)).openFailures());
     }
 
+    /** Returns the hosts whose loss or firewall explains why the service lacks tasks. */
+    private static List<String> findHostsToBlame(String name, List<CheckResult> faults, World world) {
+        List<String> withoutChains = namesOf(
+                failedTasks(name, world).filter(SwarmTask::lacksFirewallChain).map(SwarmTask::nodeId), world);
+        Optional<TaskMap.Service> service = world.persistentState().taskMap().findService(name);
+        if (!withoutChains.isEmpty()
+                || service.isEmpty()
+                || faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.CRASH_LOOP)) {
+            return withoutChains;
+        }
+        List<SwarmNode> allowed = world.nodes().stream()
+                .filter(node -> service.get().isAllowedOn(node.id()))
+                .toList();
+        Set<String> lost =
+                allowed.stream().filter(node -> !node.isReady()).map(SwarmNode::id).collect(Collectors.toSet());
+        Stream<String> blamed = lost.size() == allowed.size()
+                ? lost.stream()
+                : new TaskHistory(tasksOf(service.get().spec(), world)).findLostNodes(lost).stream();
+        return namesOf(blamed.map(Optional::of), world);
+    }
+
+    /** Returns the hosts whose network could explain why clients cannot reach the service. */
+    private static List<String> findHostsOnPath(String name, List<CheckResult> faults, World world) {
+        List<String> failing = hostsOf(faults, world);
+        if (!usesMesh(name, world)) {
+            // A host-mode port that also fails on a healthy host has a fault of its own.
+            List<CheckResult> ofHosts = ServiceHealth.of(world).stream()
+                    .flatMap(health -> health.faults().stream())
+                    .filter(fault -> fault.service().isEmpty() || fault.kind() == CheckResult.Kind.RULES)
+                    .toList();
+            return hostsOf(ofHosts, world).containsAll(failing) ? failing : List.of();
+        }
+        if (faults.stream().allMatch(fault -> fault.kind() == CheckResult.Kind.PORT)
+                && !PortCheck.answersAnywhere(name, world)) {
+            return List.of();
+        }
+        Stream<Optional<String>> withTasks = servicesNamed(name, world)
+                .flatMap(service -> tasksOf(service, world).stream())
+                .filter(SwarmTask::mayRun)
+                .map(SwarmTask::nodeId);
+        return namesOf(Stream.concat(faults.stream().map(CheckResult::nodeId), withTasks), world);
+    }
+
     private static String remedyForMissingTasks(String name, World world) {
         if (isStranded(name, world)) {
             return "docker service update --force " + name;
@@ -211,7 +259,7 @@ public final class ServiceFindings {
     private static Key keyOf(CheckResult fault, SwarmSnapshot snapshot, String thisHost) {
         String host = fault.nodeId()
                 .flatMap(snapshot::node)
-                .flatMap(SwarmNode::hostname)
+                .map(SwarmNode::name)
                 .orElse(thisHost);
         String service = fault.service().orElse(thisHost);
         if (fault.state() == CheckResult.State.NOT_KNOWN_YET) {

@@ -228,10 +228,14 @@ public record ServiceHealth(
     }
 
     private String describeFaults() {
-        if (faults.isEmpty()) {
+        List<String> texts = faults.stream()
+                .filter(fault -> fault.kind() != Kind.NODE)
+                .map(CheckResult::text)
+                .distinct()
+                .toList();
+        if (texts.isEmpty()) {
             return services == 0 ? "there are none" : "all run as wanted: " + services;
         }
-        return Excerpt.join(
-                "; ", faults.stream().map(CheckResult::text).distinct().toList());
+        return Excerpt.join("; ", texts);
     }
 }

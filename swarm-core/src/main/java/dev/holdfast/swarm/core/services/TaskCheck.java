@@ -99,6 +99,12 @@ public final class TaskCheck {
         if (summary.crashLooping()) {
             return Optional.of(failure());
         }
+        if (history.tasks().anyMatch(states::neverBecomesHealthy)) {
+            String text = summary.describe(service.name()) + ". Its tasks have been starting for more than "
+                    + TaskStates.SLOW_START_TIMEOUT.toMinutes()
+                    + " minutes, which usually means that its health check never passes";
+            return Optional.of(CheckResult.ofService(Kind.CRASH_LOOP, service.name(), false, text));
+        }
         return Optional.of(checkUnknownNodes().or(this::checkStart).orElseGet(this::failure));
     }
 

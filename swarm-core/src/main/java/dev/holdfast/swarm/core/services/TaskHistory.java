@@ -84,4 +84,44 @@ public final class TaskHistory {
     private static boolean mayBeBootError(SwarmTask task) {
         return task.state() == TaskState.REJECTED || task.hasLostContainer();
     }
+
+    /** Returns whether some slot has only tasks that were rejected or never placed, as with a bad image. */
+    public boolean cannotStart() {
+        return slots().stream()
+                .anyMatch(slot -> slot.stream().allMatch(TaskHistory::hasNeverStarted)
+                        && slot.stream().anyMatch(task -> task.error().isPresent()));
+    }
+
+    private static boolean hasNeverStarted(SwarmTask task) {
+        return task.state() == TaskState.REJECTED || task.state().compareTo(TaskState.STARTING) < 0;
+    }
+
+    /**
+     * Returns the ids of the lost nodes that explain the missing tasks. The list is empty if any task is missing for
+     * another reason, so that a service that is broken anyway is not blamed on a lost host.
+     *
+     * @param lostNodes the ids of the nodes that are not ready, and that the service's constraints allow
+     */
+    public List<String> findLostNodes(Set<String> lostNodes) {
+        List<List<SwarmTask>> vacant = slots().stream()
+                .filter(slot -> slot.stream().noneMatch(task -> task.isRunning() && !task.isOnAnyOf(lostNodes)))
+                .toList();
+        boolean anyWanted = vacant.stream().flatMap(List::stream).anyMatch(SwarmTask::isWanted);
+        List<Optional<String>> nodes = vacant.stream()
+                .filter(slot -> slot.stream().anyMatch(anyWanted ? SwarmTask::isWanted : SwarmTask::mayRun))
+                .map(slot -> findLostNode(slot, lostNodes))
+                .toList();
+        return nodes.contains(Optional.<String>empty())
+                ? List.of()
+                : nodes.stream().flatMap(Optional::stream).toList();
+    }
+
+    private static Optional<String> findLostNode(List<SwarmTask> slot, Set<String> lostNodes) {
+        // Skip the replacement that is pending, or is starting on another node.
+        return newest(slot.stream()
+                        .filter(task -> task.nodeId().isPresent() && (!task.isWanted() || task.isOnAnyOf(lostNodes))))
+                .flatMap(SwarmTask::nodeId)
+                .filter(lostNodes::contains)
+                .filter(_ -> failuresSinceLastRun(slot).count() < REPEATED_FAILURES);
+    }
 }

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.recovery.StoppedTasks;
+import dev.holdfast.swarm.core.world.SlowStarts;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,14 +23,19 @@ import java.util.stream.Stream;
  *
  * @param unreadyNodes the nodes that are not ready, by id; the reported state of their tasks is stale
  * @param stoppedByHealing the tasks that Holdfast stopped and Swarm has not replaced; see {@link StoppedTasks}
+ * @param slowStarts how long the tasks of a slot have been starting without ever running; see {@link SlowStarts}
  */
-record TaskStates(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stoppedByHealing, Instant now) {
+record TaskStates(
+        Map<String, SwarmNode> unreadyNodes,
+        Set<SwarmTask> stoppedByHealing,
+        Map<String, Duration> slowStarts,
+        Instant now) {
 
     /** A scheduled task that is not running counts as starting for this long after its last change of state. */
     private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
 
     /** The same limit while Docker pulls the image or waits for the first successful health check. */
-    private static final Duration SLOW_START_TIMEOUT = Duration.ofMinutes(10);
+    static final Duration SLOW_START_TIMEOUT = Duration.ofMinutes(10);
 
     /** This many tasks of a slot that exit with 0 are a cycle. A quorum recovery alone ends two. */
     private static final int REPEATED_COMPLETIONS = 3;
@@ -40,6 +46,7 @@ record TaskStates(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stoppedByH
                         .filter(node -> !node.isReady())
                         .collect(Collectors.toMap(SwarmNode::id, node -> node)),
                 StoppedTasks.findUnreplaced(world, workload.tasks()).keySet(),
+                world.transientState().slowStarts().durations(world.now()),
                 world.now().wall());
     }
 
@@ -75,6 +82,11 @@ record TaskStates(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stoppedByH
         return isYoungerThan(mayBeSlow ? SLOW_START_TIMEOUT : START_TIMEOUT, task) || isInRestartDelay(task, service);
     }
 
+    /** Returns whether this task and its predecessors have together used up the time for a slow start. */
+    boolean neverBecomesHealthy(SwarmTask task) {
+        return slowStarts.getOrDefault(task.serviceSlotKey(), Duration.ZERO).compareTo(SLOW_START_TIMEOUT) >= 0;
+    }
+
     /** Swarm creates a replacement at once, and holds it in the desired state "ready" until the delay has passed. */
     private boolean isInRestartDelay(SwarmTask task, SwarmService service) {
         return task.desiredState() == TaskState.READY
@@ -83,7 +95,7 @@ record TaskStates(Map<String, SwarmNode> unreadyNodes, Set<SwarmTask> stoppedByH
 
     /** Returns whether the task is the next run of a periodic service whose last run succeeded. */
     boolean isBetweenRuns(SwarmTask next, TaskHistory history, SwarmService service) {
-        boolean mayBeJob = service.ports().isEmpty();
+        boolean mayBeJob = service.ports().isEmpty() && !slowStarts.containsKey(next.serviceSlotKey());
         if (next.state() == TaskState.WAITING) {
             // Each restart of Docker replaces the waiting task without running it, until the history has no run left.
             return findLastRun(next, history).map(this::hasCompleted).orElse(mayBeJob);

@@ -33,6 +33,7 @@ import java.util.stream.Collectors;
  * @param droppedFromGossip whether this daemon had {@linkplain Gossip#hasDroppedItself dropped itself} when it last
  *     listed any gossip peer
  * @param seenWithContainers by the id of a cordoned node, when its agent last listed a task's container
+ * @param slowStarts how long tasks have been starting without ever running
  */
 public record TransientState(
         Timestamp startedAt,
@@ -49,7 +50,8 @@ public record TransientState(
         PartitionDetector partition,
         Map<String, Timestamp> seenInGossip,
         boolean droppedFromGossip,
-        Map<String, Timestamp> seenWithContainers) {
+        Map<String, Timestamp> seenWithContainers,
+        SlowStarts slowStarts) {
 
     static TransientState initial(Timestamp now, PersistentState persistentState) {
         return new TransientState(
@@ -67,7 +69,8 @@ public record TransientState(
                 PartitionDetector.restore(persistentState.partition(), now),
                 Map.of(),
                 /* droppedFromGossip= */ false,
-                Map.of());
+                Map.of(),
+                SlowStarts.EMPTY);
     }
 
     /** Returns since when a rule has been proposing the action, or {@code now} if the proposal is new. */
@@ -99,7 +102,8 @@ public record TransientState(
                 partition.update(observation, world),
                 listsGossip ? updateGossip(world) : seenInGossip,
                 listsGossip ? isStillDropped(world.gossip()) : droppedFromGossip,
-                listsServices ? updateContainers(world) : seenWithContainers);
+                listsServices ? updateContainers(world) : seenWithContainers,
+                listsServices ? slowStarts.update(world) : slowStarts);
     }
 
     /** A daemon that has dropped itself lists no peer at all once it has lost the other nodes too. */

@@ -53,9 +53,9 @@ class PinCandidateTest {
                         "exited with 0 under on-failure",
                         Status.AT_RISK,
                         db -> db.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE)),
-                notPinnable(
+                pinnable(
                         "a finished migration",
-                        Status.SAFE,
+                        Status.JOB,
                         db -> db.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE).oneShot = true));
     }
 

@@ -75,7 +75,7 @@ class TaskCheckTest {
                 .ports(ports)
                 .restartDelaySeconds(restartDelaySeconds)
                 .build();
-        return new TaskCheck(service, tasks, new TaskStates(unreadyNodes, stoppedByHealing, NOW))
+        return new TaskCheck(service, tasks, new TaskStates(unreadyNodes, stoppedByHealing, Map.of(), NOW))
                 .result().stream()
                         .map(check -> switch (check.state()) {
                                     case FAILED -> "bad: ";

@@ -1,0 +1,111 @@
+package dev.holdfast.agent.monitoring.status;
+
+import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.world.World;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Identifies the leftover entries in {@code docker node ls}, which exist because Swarm never removes a node that is
+ * gone (moby/moby#24088). This only affects reporting: a leftover manager still counts toward the quorum.
+ *
+ * <p>A node that is down is a leftover if its host has rejoined as a new node. It is also one if its host is not a
+ * member of the Holdfast cluster, and the user has forgotten or drained it, or this agent has never seen it ready.
+ */
+public record StaleNodes(World world, List<Member> members) {
+
+    /** Returns whether a peer that is expected but has never joined is only a leftover node's name or address. */
+    public boolean explains(PeersStatus.Peer peer) {
+        return !peer.member()
+                && !peer.connected()
+                && areAllStale(nodes().filter(node -> peer.name().equals(Optional.of(node.host()))
+                        || (node.address().isPresent() && node.address().equals(peer.host()))));
+    }
+
+    /** Returns whether the finding is only about leftover nodes, for which {@link #findings} has a note instead. */
+    boolean explains(Finding finding) {
+        Stream<TaskMap.Node> named = nodes().filter(node -> node.host().equals(finding.subject()));
+        return switch (finding.code()) {
+            case NODE_DOWN, NODE_RETURN_UNPROTECTED ->
+                areAllStale(named.filter(node -> node.downSince().isPresent()));
+            case OVERLAY_BROKEN, NODE_ON_HOLD -> areAllStale(named);
+            default -> false;
+        };
+    }
+
+    private boolean areAllStale(Stream<TaskMap.Node> nodes) {
+        List<TaskMap.Node> list = nodes.toList();
+        return !list.isEmpty() && list.stream().allMatch(this::isStale);
+    }
+
+    /** Returns a note for each leftover node, or a warning if it is a manager. Empty without a leader. */
+    Stream<Finding> findings() {
+        return nodes().filter(this::isStale)
+                .flatMap(node -> world.node(node.id()).stream().map(listed -> describe(node, listed)));
+    }
+
+    private Finding describe(TaskMap.Node node, SwarmNode listed) {
+        boolean nameIsUnique =
+                nodes().filter(other -> other.host().equals(node.host())).count() == 1;
+        String name = nameIsUnique ? node.host() : node.id();
+        String title = nameIsUnique
+                ? "The Swarm still lists " + name + ", which is down and is not a member of this cluster"
+                : "The Swarm still lists an old node entry for " + node.host();
+        String where = "   # on a manager" + (nameIsUnique ? ", if " + name + " is gone for good" : "");
+        String remove = "sudo docker node rm " + name;
+        if (!listed.isManagerByRole()) {
+            return new Finding(FindingCode.NODE_NOT_REMOVED, name, title, remove + where).asNote();
+        }
+        return new Finding(
+                FindingCode.NODE_NOT_REMOVED,
+                name,
+                title,
+                listed.isOutsideRaft()
+                        ? "It still has the manager role."
+                        : "It is a manager, so it counts toward the quorum and reduces the fault tolerance.",
+                List.of("sudo docker node demote " + name + where, remove));
+    }
+
+    boolean isStale(TaskMap.Node node) {
+        if (node.downSince().isEmpty()
+                || world.isOwnNode(node.id())
+                || world.node(node.id()).filter(SwarmNode::isUnknown).isPresent()) {
+            return false;
+        }
+        Instant downSince = node.downSince().get();
+        if (nodes().anyMatch(other -> other.host().equals(node.host())
+                && other.downSince().map(downSince::isBefore).orElse(true))) {
+            return true;
+        }
+        List<Member> entries =
+                members.stream().filter(member -> belongsTo(node, member)).toList();
+        if (!entries.isEmpty()) {
+            return entries.stream().noneMatch(Member::isMember);
+        }
+        // A drain by Holdfast does not show in drainedSince.
+        return node.drainedSince().isPresent() || downSince.equals(node.firstListedAt());
+    }
+
+    /** The Swarm may know a member under another name. However, a new host may also reuse an old one's address. */
+    private boolean belongsTo(TaskMap.Node node, Member member) {
+        if (nodes().anyMatch(other -> other.host().equals(member.name()))) {
+            return node.host().equals(member.name());
+        }
+        return node.address().filter(member.details().addresses()::contains).isPresent()
+                || world.peers()
+                        .findByName(member.name())
+                        .filter(peer -> peer.report().isFromNode(node.id()))
+                        .isPresent();
+    }
+
+    private Stream<TaskMap.Node> nodes() {
+        return world.persistentState().taskMap().nodes().values().stream();
+    }
+}

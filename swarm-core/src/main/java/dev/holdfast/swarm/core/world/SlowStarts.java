@@ -1,0 +1,66 @@
+package dev.holdfast.swarm.core.world;
+
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Measures for how long the tasks of a replica have been starting without any of them reaching the state "running".
+ *
+ * <p>Docker's task list cannot answer that. If a health check never passes and the program exits with status 0 on
+ * SIGTERM, Docker lists each task as complete and without an error, just like a successful run of a job. It also keeps
+ * only the last five tasks, which may cover just a few minutes.
+ *
+ * @param bySlot the series of such tasks, by {@link SwarmTask#serviceSlotKey}
+ */
+public record SlowStarts(Map<String, Series> bySlot) {
+    static final SlowStarts EMPTY = new SlowStarts(Map.of());
+
+    /** Every task passes through the state "starting", but only one with a health check stays there this long. */
+    private static final Duration MIN_START_TIME = Duration.ofSeconds(5);
+
+    /** A series ends if no slow start is seen for this long, because a short run can fall between two listings. */
+    private static final Duration MAX_GAP = Duration.ofMinutes(5);
+
+    /** A periodic job may finish before its first health check, so its long wait also ends the series. */
+    private static final Set<TaskState> ENDS_SERIES = Set.of(TaskState.RUNNING, TaskState.WAITING);
+
+    /** When the agent first and last saw a task of the series starting slowly. */
+    public record Series(Timestamp firstSeen, Timestamp lastSeen) {}
+
+    /** Returns the duration of each series so far, by {@link SwarmTask#serviceSlotKey}. */
+    public Map<String, Duration> durations(Timestamp now) {
+        return bySlot.entrySet().stream()
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, entry -> now.since(entry.getValue().firstSeen())));
+    }
+
+    /** Returns the state after the services have been listed. */
+    SlowStarts update(World world) {
+        Workload workload = world.workload().orElse(null);
+        if (workload == null) {
+            return this;
+        }
+        Timestamp now = world.now();
+        List<SwarmTask> unstarted = workload.tasks().stream()
+                .filter(task -> task.isWanted() && !ENDS_SERIES.contains(task.state()))
+                .toList();
+        Set<String> slots = unstarted.stream().map(SwarmTask::serviceSlotKey).collect(Collectors.toSet());
+        Map<String, Series> next = new HashMap<>(bySlot);
+        next.keySet().retainAll(slots);
+        next.values().removeIf(series -> series.lastSeen().hasReachedAge(MAX_GAP, now));
+        unstarted.stream()
+                .filter(task -> task.state() == TaskState.STARTING
+                        && task.timestamp().until(now.wall()).abs().compareTo(MIN_START_TIME) >= 0)
+                .forEach(task -> next.merge(
+                        task.serviceSlotKey(), new Series(now, now), (old, _) -> new Series(old.firstSeen(), now)));
+        return new SlowStarts(next);
+    }
+}
