@@ -185,7 +185,7 @@ class ContainerStoryTest {
                         .map(event -> event.path("title")
                                 .asText()
                                 .replaceFirst(" after .*", "")
-                                .replace("cut off from the network", "down")))
+                                .replace("isolated from the network", "down")))
                 .containsExactlyInAnyOrder(
                         "a is down",
                         "a is reachable again",

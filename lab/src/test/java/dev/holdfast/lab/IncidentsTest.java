@@ -47,7 +47,7 @@ class IncidentsTest {
 
         assertThat(messages).extracting(Message::title).containsExactly("m1 is down", RESOLVED + "m1 is reachable again");
         assertThat(messages.getFirst().text())
-                .contains(AgentCluster.VIP + " failed over to m2", "Switch on m1")
+                .contains(AgentCluster.VIP + " failed over to m2", "Power on m1")
                 .doesNotContain("quorum");
         assertThat(messages.getLast().text()).contains("m1 is reachable again after").doesNotContain("failed over");
         // The return of a manager may cause a real election, so only the time of the cut counts.
@@ -135,7 +135,7 @@ class IncidentsTest {
                 .startsWith("2 of 3 hosts are down", "m3 has recovered the Swarm")
                 .last(InstanceOfAssertFactories.STRING)
                 .startsWith(RESOLVED);
-        assertThat(messages.getFirst().text()).contains("repair", "Switch on m1 and m2");
+        assertThat(messages.getFirst().text()).contains("repair", "Power on m1 and m2");
         assertThat(messages.toString()).contains("m1 is reachable again after", "m2 is reachable again after");
     }
 

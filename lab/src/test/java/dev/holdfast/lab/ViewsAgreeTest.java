@@ -123,7 +123,7 @@ class ViewsAgreeTest {
             assertAllViewsSay(
                     List.of(last), "host-unreachable", "no-failover-target", "swarm-no-leader", "recovery-blocked");
             assertThat(last.command("status"))
-                    .contains("m3 is cut off from the network", "no answer from m1 and m2", "witness")
+                    .contains("m3 is isolated from the network", "no answer from m1 and m2", "witness")
                     .doesNotContain("rpc error");
         });
     }

@@ -185,7 +185,7 @@ class IncidentTextsTest {
         start();
         step("the backup fails", () -> backup.endNightlyRun(TaskState.FAILED), 60);
         status(cube03);
-        finish("nightly-job-fails", "backup does not run");
+        finish("nightly-job-fails", "backup is not running");
     }
 
     @Test
@@ -266,7 +266,7 @@ class IncidentTextsTest {
                 "it gets the label holdfast.essential=false",
                 () -> web.withLabel(SwarmService.ESSENTIAL_LABEL, "false"),
                 60);
-        finish("labelled-afterwards", "shop_web does not run");
+        finish("labelled-afterwards", "shop_web is not running");
     }
 
     @Test
@@ -278,7 +278,7 @@ class IncidentTextsTest {
         step("shop_web begins to crash", () -> web.setCrashing(true), 90);
         status(cube03);
         step("shop_web is repaired", () -> web.setCrashing(false), 60);
-        finish("hobby-service", "shop_web does not run");
+        finish("hobby-service", "shop_web is not running");
     }
 
     @Test
@@ -346,7 +346,7 @@ class IncidentTextsTest {
         start();
         step("the agent on cube02 is killed", cube02::killAgent, 180);
         step("it starts again", () -> cube02.startAgent(false), 30);
-        finish("agent-killed", "cube01 can't reach Holdfast on cube02");
+        finish("agent-killed", "cube01 cannot reach Holdfast on cube02");
     }
 
     @Test
@@ -446,7 +446,7 @@ class IncidentTextsTest {
         step("it boots", cube01::boot, 30);
         step("shop_db begins to crash", () -> database.setCrashing(true), 180);
         step("shop_db is repaired", () -> database.setCrashing(false), 60);
-        finish("all-clear-pending", "cube01 is down", "shop_db does not run");
+        finish("all-clear-pending", "cube01 is down", "shop_db is not running");
     }
 
     @Test
@@ -476,7 +476,7 @@ class IncidentTextsTest {
         step("shop_web begins to crash", () -> web.setCrashing(true), 90);
         step("cube01 and cube02 shut down", () -> List.of(cube01, cube02).forEach(Host::shutDown), 180);
         step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 120);
-        finish("unmeasured", "shop_web does not run", "2 of 3 hosts are down");
+        finish("unmeasured", "shop_web is not running", "2 of 3 hosts are down");
     }
 
     @Test
@@ -486,7 +486,7 @@ class IncidentTextsTest {
         step("one replica of shop_web begins to crash", () -> web.setCrashing(true), 900);
         step("the other one too", () -> second.setCrashing(true), 120);
         step("both are repaired", () -> List.of(web, second).forEach(replica -> replica.setCrashing(false)), 120);
-        finish("worse", "shop_web has lost tasks", "shop_web does not run");
+        finish("worse", "shop_web is degraded", "shop_web is not running");
     }
 
     @Test
@@ -497,7 +497,7 @@ class IncidentTextsTest {
         step("it boots", cube01::boot, 20);
         step("the firewall of cube03 is reloaded, and its task ends", second::loseFirewallChains, 180);
         status(cube03);
-        finish("firewall-reload", "cube01 is down", "Docker's firewall rules are gone on cube03");
+        finish("firewall-reload", "cube01 is down", "Docker's firewall rules are missing on cube03");
     }
 
     @Test
@@ -510,12 +510,12 @@ class IncidentTextsTest {
         assertThat(cube03.status().problems())
                 .filteredOn(Finding::isError)
                 .extracting(Finding::title)
-                .containsExactly("Docker's firewall rules are gone on cube03", "mail does not run");
+                .containsExactly("Docker's firewall rules are missing on cube03", "mail is not running");
         finish(
                 "two-causes",
-                "Docker's firewall rules are gone on cube03",
-                "shop_web has lost tasks",
-                "mail does not run");
+                "Docker's firewall rules are missing on cube03",
+                "shop_web is degraded",
+                "mail is not running");
     }
 
     @Test
@@ -531,7 +531,7 @@ class IncidentTextsTest {
                     .extracting(Finding::subject)
                     .containsExactly("cube01", "mail");
         }
-        finish("crash-in-outage", "cube01 is down", "mail does not run");
+        finish("crash-in-outage", "cube01 is down", "mail is not running");
     }
 
     @Test
@@ -541,7 +541,7 @@ class IncidentTextsTest {
                 "shop_web and shop_db begin to crash",
                 () -> List.of(web, database).forEach(service -> service.setCrashing(true)),
                 120);
-        finish("two-remedies", "shop_web does not run");
+        finish("two-remedies", "shop_web is not running");
     }
 
     @Test

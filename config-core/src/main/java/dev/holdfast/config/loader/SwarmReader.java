@@ -146,7 +146,7 @@ final class SwarmReader {
 
     /**
      * Parses a witness: an address that must be reachable before healing, as proof that this host is not the one
-     * that is cut off from the network.
+     * that is isolated from the network.
      *
      * @throws IllegalArgumentException if the text is invalid or names one of the virtual addresses
      */

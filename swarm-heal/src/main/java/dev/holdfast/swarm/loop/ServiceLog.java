@@ -59,7 +59,7 @@ final class ServiceLog {
             lastCheckedAt = checkedAt;
             lastListedAt = listedAt;
             ServiceHealth.of(world)
-                    .filter(health -> health.faults().isEmpty())
+                    .filter(ServiceHealth::areServicesHealthy)
                     .ifPresent(health -> logHealthy(health, world));
         }
     }

@@ -113,7 +113,7 @@ class ServiceChecksTest {
         Endpoint port = new Endpoint("10.0.0.2", 8080);
         fixture.reachableEndpoints.add(port);
         publish("tcp");
-        assertThat(healthAfterSeconds(STARTUP_SECONDS)).isEqualTo("all run as wanted: 1");
+        assertThat(healthAfterSeconds(STARTUP_SECONDS)).isEqualTo("1 healthy");
 
         fixture.reachableEndpoints.remove(port);
 
@@ -136,6 +136,6 @@ class ServiceChecksTest {
 
         assertThat(healthAfterSeconds(STARTUP_SECONDS))
                 .isEqualTo(
-                        "all run as wanted: 1; not checked: port 8080/udp of web, because only TCP ports can be tried");
+                        "1 healthy; not checked: port 8080/udp of web, because only TCP ports can be probed");
     }
 }

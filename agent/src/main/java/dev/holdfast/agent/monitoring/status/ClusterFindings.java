@@ -42,7 +42,7 @@ public final class ClusterFindings {
     /** How long a host must be down before {@code forget} is offered. Most hosts are back by then. */
     private static final Duration GONE_FOR_GOOD = Duration.ofHours(1);
 
-    static final String END_MAINTENANCE = "Bring a host back into service: sudo holdfast maintenance off";
+    static final String END_MAINTENANCE = "Run sudo holdfast maintenance off on one of the hosts to bring it back into service.";
 
     /** The agents that should be running, whether they respond or not. */
     private final List<Agent> agents;
@@ -130,9 +130,9 @@ public final class ClusterFindings {
             add(
                     FindingCode.HOST_UNREACHABLE,
                     self,
-                    self + " is cut off from the network",
-                    "It gets no answer from " + Presence.names(presence.lost()) + ", which may be well.",
-                    "Check the cable of " + self + ", the switch and the router.");
+                    self + " is isolated from the network",
+                    "It cannot reach " + Presence.names(presence.lost()) + ", which may be healthy.",
+                    "Check the network cable of " + self + ", the switch and the router.");
         } else {
             agents.stream().filter(agent -> !agent.isResponding()).forEach(this::addUnreachable);
         }
@@ -141,46 +141,46 @@ public final class ClusterFindings {
     private void addUnreachable(Agent agent) {
         String host = agent.name();
         FindingCode code = FindingCode.HOST_UNREACHABLE;
-        String firewall = "a firewall blocks the agents' port (usually 9652).";
+        String firewall = "a firewall blocks the agent's port (TCP 9652 by default).";
         Optional<String> signOfLife = presence.findSignOfLife(agent);
         if (agent.self()) {
             add(
                     code,
                     host,
-                    "The agent on " + host + " hangs",
-                    "Its event loop does not answer.",
-                    "sudo systemctl restart holdfast");
+                    "The agent on " + host + " is not responding",
+                    "Its event loop is stuck.",
+                    "sudo systemctl restart holdfast   # for the container: sudo docker restart holdfast");
         } else if (agent.isUnreachableBecause(UnreachableReason.NOT_UNDERSTOOD)) {
             findings.add(notUnderstood(host));
         } else if (!agent.isMember()) {
             add(
                     FindingCode.HOST_NOT_JOINED,
                     host,
-                    host + " has not joined",
+                    host + " has not joined the cluster",
                     (presence.isHeardAsMaster(agent)
-                                    ? "It is MASTER. It runs keepalived, or "
-                                    : "It is down, Holdfast does not run there, or ")
+                                    ? "It is advertising as MASTER, so either it runs keepalived or "
+                                    : "The host is down, Holdfast is not running on it, or ")
                             + firewall);
         } else if (presence.isExcused(agent)) {
             findings.add(new Finding(
                             code,
                             host,
-                            host + " is away, and expected back",
-                            "Its agent was stopped, as in a reboot or an upgrade, or it has just joined.",
+                            host + " is offline and expected back",
+                            "Its agent was stopped cleanly, for example for a reboot or an upgrade, or it has just joined.",
                             List.of())
                     .asNote());
         } else if (agent.isUnreachableBecause(UnreachableReason.SLOW)) {
             add(
                     FindingCode.HOST_SLOW,
                     host,
-                    host + " is slow",
-                    "Its heartbeats arrive, but its status comes too late.");
+                    host + " is responding slowly",
+                    "Its heartbeats still arrive, but status requests time out.");
         } else if (signOfLife.isPresent()) {
             add(
                     code,
                     host,
-                    presence.self().name() + " can't reach Holdfast on " + host,
-                    signOfLife.get() + " It is very busy or has just failed, Holdfast does not run there, or "
+                    presence.self().name() + " cannot reach Holdfast on " + host,
+                    signOfLife.get() + " The host is overloaded or has just failed, Holdfast is not running on it, or "
                             + firewall,
                     "sudo holdfast doctor   # on " + host);
         } else {
@@ -188,7 +188,7 @@ public final class ClusterFindings {
                     code,
                     host,
                     host + " is down",
-                    "It is off or cut off, Holdfast does not run there, or " + firewall,
+                    "The host is off or isolated, Holdfast is not running on it, or " + firewall,
                     remedyForDownHosts());
         }
     }
@@ -197,8 +197,8 @@ public final class ClusterFindings {
         List<Agent> goneForGood =
                 presence.down().stream().filter(this::hasBeenDownForLong).toList();
         return (presence.reports().allMatch(HostReport::maintenance) ? END_MAINTENANCE + "\n" : "")
-                + "Switch on " + Presence.names(presence.down())
-                + ", or check the cable and that Holdfast runs there.\n"
+                + "Power on " + Presence.names(presence.down())
+                + ", or check the network connection and that Holdfast is running.\n"
                 + TextFormat.lines(
                         goneForGood,
                         host -> "sudo holdfast forget " + host.name() + "   # only if it is gone for good");
@@ -220,7 +220,7 @@ public final class ClusterFindings {
             String title = "The clocks of " + agent.name() + " and "
                     + agents.getFirst().name() + " differ";
             String detail =
-                    "That of " + agent.name() + " is " + Math.abs(skew) + " s " + (skew > 0 ? "ahead." : "behind.");
+                    "The clock of " + agent.name() + " is " + Math.abs(skew) + " s " + (skew > 0 ? "ahead." : "behind.");
             add(FindingCode.CLOCK_SKEW, agent.name(), title, detail);
         }
     }
@@ -232,8 +232,8 @@ public final class ClusterFindings {
             add(
                     FindingCode.ALERTS_MISSING,
                     "alerts",
-                    "Alerts are not set on " + String.join(" and ", withoutAlerts),
-                    "No message would tell you of the loss of " + String.join(" and ", withAlerts) + ".");
+                    "Alerts are not configured on " + String.join(" and ", withoutAlerts),
+                    "You would not be notified of the loss of " + String.join(" and ", withAlerts) + ".");
         }
     }
 
@@ -271,11 +271,11 @@ public final class ClusterFindings {
             add(
                     FindingCode.SETTING_DIFFERS,
                     key.label(),
-                    "The file on " + TextFormat.joinWithAnd(overridingHosts) + " overrides the cluster's "
+                    "The configuration file on " + TextFormat.joinWithAnd(overridingHosts) + " overrides the cluster's "
                             + key.label(),
-                    "It is " + values + ".",
+                    "The value is " + values + ".",
                     "Remove " + key.path() + " from the file on " + TextFormat.joinWithAnd(overridingHosts)
-                            + ", and reload there. Then holdfast set chooses for all hosts.");
+                            + ", and run sudo holdfast reload there. The value from holdfast set then applies to all hosts.");
         }
     }
 
@@ -294,11 +294,11 @@ public final class ClusterFindings {
             boolean readyOnlyInMaintenance =
                     !address.ready().isEmpty() && hostsInMaintenance.containsAll(address.ready());
             if (address.holders().isEmpty() && readyOnlyInMaintenance) {
-                String detail = "It has a container only on " + TextFormat.joinWithAnd(address.ready()) + ".";
+                String detail = "Its only ready containers are on hosts in maintenance mode: " + TextFormat.joinWithAnd(address.ready()) + ".";
                 add(
                         FindingCode.NO_MASTER,
                         address.address(),
-                        "No host holds " + address.address(),
+                        "No host owns " + address.address(),
                         detail,
                         END_MAINTENANCE);
             }
@@ -322,12 +322,12 @@ public final class ClusterFindings {
                 add(
                         FindingCode.TWO_LEADERS,
                         Finding.SWARM,
-                        String.join(" and ", leaders.values()) + " each say that they lead this Swarm",
-                        "An old leader soon stops that. Otherwise the Swarm is split and its tasks may run twice.",
+                        String.join(" and ", leaders.values()) + " each claim to be the Swarm leader",
+                        "This is brief if an old leader is stepping down. If it persists, the Swarm has a split-brain, and tasks may run twice.",
                         """
                         docker node ls   # on each of them; if both still lead, keep the one with more nodes
                         docker service ls; docker secret ls; docker config ls   # on both: what only the other has will be lost
-                        docker swarm leave --force   # on the other, after you have made that again; it stops the tasks there
+                        docker swarm leave --force   # on the other, after you have recreated those objects; this stops its tasks
                         docker swarm join-token manager   # on the one that you keep; run what it prints on the other""");
             }
         }
@@ -337,7 +337,7 @@ public final class ClusterFindings {
         return Finding.of(
                 FindingCode.AGENT_INCOMPATIBLE,
                 host,
-                "The agent on " + host + " runs, but its reports can't be read",
-                "If it is a manager, that may keep Holdfast from healing the Swarm.");
+                "The agent on " + host + " is running, but its reports cannot be read",
+                "If it is a manager, this can block a quorum recovery.");
     }
 }

@@ -30,7 +30,7 @@ public record Presence(List<Agent> agents, Instant now) {
     public static Agent withoutReport(PeersStatus.Peer peer, String error, PlannedWork planned, Instant now) {
         if (peer.heardSecondsAgo().isEmpty()
                 && peer.name().filter(planned::hasNeverStarted).isPresent()) {
-            return Agent.unreachable(peer.host(), peer.name(), "it has joined, but has not been heard yet")
+            return Agent.unreachable(peer.host(), peer.name(), "it has joined, but its agent has not started yet")
                     .withUnreachableReason(UnreachableReason.NOT_STARTED);
         }
         Agent agent = Agent.unreachable(peer.host(), peer.name(), error);
@@ -83,10 +83,10 @@ public record Presence(List<Agent> agents, Instant now) {
     /** Returns a sentence on how a silent host is still heard, or empty if it is not. */
     Optional<String> findSignOfLife(Agent agent) {
         if (agent.isUnreachableBecause(UnreachableReason.ONE_WAY)) {
-            return Optional.of("It reported a moment ago.");
+            return Optional.of("Its heartbeats still arrive.");
         }
         if (isHeardAsMaster(agent)) {
-            return Optional.of("It was MASTER a moment ago.");
+            return Optional.of("It was advertising as MASTER a moment ago.");
         }
         if (findHostWithLeader()
                 .flatMap(Agent::swarm)
@@ -98,7 +98,7 @@ public record Presence(List<Agent> agents, Instant now) {
                 .filter(other -> other.peers().agents().stream()
                         .anyMatch(peer -> peer.isReporting() && peer.name().equals(agent.node())))
                 .findFirst()
-                .map(other -> other.node() + " hears it.");
+                .map(other -> other.node() + " still receives its heartbeats.");
     }
 
     boolean isHeardAsMaster(Agent agent) {

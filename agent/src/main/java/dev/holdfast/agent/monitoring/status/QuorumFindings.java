@@ -31,7 +31,7 @@ final class QuorumFindings {
             return noLeader.reworded(
                     host,
                     host + " has no contact with the Swarm's leader",
-                    Optional.of(witness.get().name() + " sees one."));
+                    Optional.of(witness.get().name() + " can reach the leader."));
         }
         if (presence.isCutOff()) {
             return noLeader.reworded(
@@ -84,8 +84,8 @@ final class QuorumFindings {
             return List.of(new Finding(
                     FindingCode.SWARM_NO_LEADER,
                     Finding.SWARM,
-                    "No manager of the Swarm answers",
-                    "Without one, nothing can be started or moved. Holdfast can't repair that, because a worker has no copy of the Swarm.",
+                    "No Swarm manager is reachable",
+                    "Swarm cannot start or reschedule tasks until a manager returns. Holdfast cannot recover it, because workers have no copy of the Swarm state.",
                     List.of()).failingOn(findManagerHosts(presence)));
         }
         return presence.findHealer().stream()
@@ -93,8 +93,8 @@ final class QuorumFindings {
                 .map(healer -> new Finding(
                         FindingCode.REPAIR_BLOCKED,
                         Rules.FORCE.label(),
-                        healer.name() + " does not repair the Swarm",
-                        "The reason: " + planOf(healer).explanation() + ".",
+                        healer.name() + " cannot recover the Swarm automatically",
+                        "Reason: " + planOf(healer).explanation() + ".",
                         remedyOn(healer).stream().toList()))
                 .toList();
     }
@@ -141,23 +141,23 @@ final class QuorumFindings {
     private static String describePlan(Agent healer, Instant now) {
         SwarmReport swarm = healer.swarm().orElseThrow();
         if (!swarm.policy().repairsAutomatically()) {
-            return " Holdfast will not repair it, because the policy is observe.";
+            return " Holdfast will not recover it, because the policy is observe.";
         }
         PlanReport plan = swarm.forcePlan();
         if (plan.plan().runs(Action.FORCE)) {
-            return " " + healer.name() + " is repairing it.";
+            return " " + healer.name() + " is forcing a new cluster.";
         }
         return plan.waitingUntil()
                 .filter(_ -> plan.plan().type() == PlanKind.Type.WAIT && !swarm.isUndecided())
                 .map(until -> TextFormat.roughDuration(now.until(until).toSeconds() - healer.clockSkewSeconds() + 1))
-                .map(time -> " Holdfast waits up to " + time + " more" + describeWait(plan))
+                .map(time -> " Holdfast will wait up to " + time + " more" + describeWait(plan))
                 .orElse("");
     }
 
     private static String describeWait(PlanReport plan) {
         return waitsForHosts(plan)
-                ? " for the other managers, and then repairs the Swarm."
-                : " before it repairs the Swarm"
+                ? " for the other managers, and then force a new cluster."
+                : " before it forces a new cluster"
                         + plan.reason().map(reason -> ": " + reason.text()).orElse("") + ".";
     }
 

@@ -325,7 +325,7 @@ class ClusterFindingsTest {
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "title": "the Swarm has no leader"}]}}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
-                .contains("b has no contact with the Swarm's leader", "a sees one.", "Swarm: no leader (for details, run: holdfast status b)")
+                .contains("b has no contact with the Swarm's leader", "a can reach the leader.", "Swarm: no leader (for details, run: holdfast status b)")
                 .doesNotContain("the Swarm has no leader");
     }
 
@@ -429,7 +429,7 @@ class ClusterFindingsTest {
         assertThat(cluster.problems()).hasSize(1);
         assertThat(cluster.findings())
                 .flatExtracting(Finding::remedy)
-                .containsExactly("Switch on b and c, or check the cable and that Holdfast runs there.");
+                .containsExactly("Power on b and c, or check the network connection and that Holdfast is running.");
     }
 
     @Test
@@ -502,6 +502,6 @@ class ClusterFindingsTest {
         assertThat(Reports.cluster(cluster, NOW).problems())
                 .singleElement()
                 .asString()
-                .contains("No host holds 10.0.0.53", "maintenance off");
+                .contains("No host owns 10.0.0.53", "maintenance off");
     }
 }

@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /**
  * A host or service outside the Swarm that an agent probes before it forces a new cluster. A response shows that
- * this host is not the one that is cut off from the network. The witness's location matters: one that shares a
+ * this host is not the one that is isolated from the network. The witness's location matters: one that shares a
  * switch with only this host proves little.
  */
 public sealed interface Witness {

@@ -21,9 +21,9 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
 
     /** Whether a pin can protect the service, and if not, why. Only {@link #PINNABLE} services get a pin. */
     public enum Kind {
-        PINNABLE("is not tied to its data"),
+        PINNABLE("is not pinned to its data"),
         SEVERAL_DATA_HOSTS("has replicas with their own data on several hosts"),
-        HOST_NAME_UNUSABLE("runs on a host whose name is not unique, or unfit for a constraint"),
+        HOST_NAME_UNUSABLE("runs on a host whose name is not unique, or cannot be used in a constraint"),
         /** Assigned only by {@link DataSafety#checkForce}, which also knows where the service runs now. */
         MOVING("was just being moved, so it is not known where its newest data is");
 
@@ -161,7 +161,7 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
         if (kind != Kind.SEVERAL_DATA_HOSTS) {
             return "sudo holdfast pin " + spec().name();
         }
-        return "make " + spec().name() + " global, or one service for each of " + Excerpt.join(", ", dataHosts)
+        return "make " + spec().name() + " global, or define one service for each of " + Excerpt.join(", ", dataHosts)
                 + "; or add :ro to bind mounts that it only reads";
     }
 }

@@ -151,7 +151,7 @@ public final class DataSafety {
      * within 30 seconds.
      */
     public static Optional<Plan> checkForce(World world) {
-        String advice = "start the other managers, or accept that with holdfast heal now";
+        String advice = "start the other managers, or accept the risk with sudo holdfast heal now";
         Optional<SurvivingNodes> survivors = SurvivingNodes.of(world);
         if (survivors.isEmpty()) {
             return Optional.of(new Plan.Refuse(Reason.DATA_UNKNOWN, advice));
@@ -207,7 +207,7 @@ public final class DataSafety {
                 Excerpt.join("; ", unpinnable.stream().map(DataRisk::describe).toList());
         String remedies =
                 Excerpt.join("; ", unpinnable.stream().map(DataRisk::remedy).toList());
-        String detail = problems + advice + remedies + "; or, if that data may go, add the label holdfast.data=movable";
+        String detail = problems + advice + remedies + "; or, if the service may start without its data, add the label holdfast.data=movable";
         return Optional.of(new Plan.Refuse(Reason.DATA_AT_RISK, detail));
     }
 }

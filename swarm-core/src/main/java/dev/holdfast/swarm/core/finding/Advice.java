@@ -101,7 +101,7 @@ public final class Advice {
             case DUPLICATE_NAME ->
                 "On the cloned host only, stop Holdfast, change the hostname, delete /var/lib/holdfast, and run sudo holdfast join ADDRESS --force.";
             case NODE_NOT_REMOVED ->
-                "On a manager, run sudo docker node demote NODE and then sudo docker node rm --force NODE.";
+                "If the node is gone for good, run sudo docker node rm NODE on a manager. If it is a manager itself, first run sudo docker node demote NODE.";
             case OVERLAY_BROKEN ->
                 "If the node is up, allow TCP and UDP port 7946 and UDP port 4789 between the hosts. If they are already open and no repair is in progress, restart Docker on the node, which stops its containers.";
             case DOCKER_RULES_MISSING ->

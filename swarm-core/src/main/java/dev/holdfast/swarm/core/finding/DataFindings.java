@@ -149,9 +149,9 @@ public final class DataFindings {
         return Optional.of(new Finding(
                 FindingCode.VOLUME_SHARED,
                 service.name(),
-                "Two tasks of " + service.name() + " have shared a volume",
+                "Two tasks of " + service.name() + " used the same volume at once",
                 "On " + Excerpt.join(", ", hosts)
-                        + ", the new one started before the old one had ended. That can damage the data.",
+                        + ", the new task started before the old one had stopped, which can corrupt the data.",
                 Advice.remedy(FindingCode.VOLUME_SHARED)));
     }
 
@@ -165,11 +165,11 @@ public final class DataFindings {
                         FindingCode.NODE_RETURN_UNPROTECTED,
                         taskMap.hostOf(node.id()),
                         "When " + node.name() + " returns, two tasks may share a volume",
-                        "These may still run there: "
+                        "These services may still be running on it: "
                                 + Excerpt.join(", ", Writers.of(world).namesOn(node))
                                 + ". Holdfast does not pause the node, because the policy is observe.",
                         "docker node update --availability pause " + taskMap.hostOf(node.id())
-                                + "   # and active again, once its old tasks have ended"))
+                                + "   # activate it again once its old tasks have stopped"))
                 .toList();
     }
 
@@ -225,7 +225,7 @@ public final class DataFindings {
                 .containsAll(names);
         String remedy = allAreLeftOut
                 ? "sudo holdfast pin " + String.join(" ", names)
-                        + "   # or label what may start empty holdfast.data=movable"
+                        + "   # or add the label holdfast.data=movable if the service may start without its data"
                 : "sudo holdfast pin --all";
         return Optional.of(new Finding(FindingCode.SERVICE_NOT_PINNED, subject, title, detail, remedy));
     }
@@ -243,7 +243,7 @@ public final class DataFindings {
                 Finding.SWARM,
                 "Some pins are not in your stack files yet",
                 "The next deploy removes them from: " + names(unsaved.stream()) + ".",
-                "sudo holdfast pin   # prints the lines"));
+                "sudo holdfast pin   # prints the constraints to add"));
     }
 
     private static Stream<Finding> truncate(List<Finding> findings) {
@@ -256,7 +256,7 @@ public final class DataFindings {
         }
         Finding last = findings.get(MAX_DETAILED_FINDINGS - 1);
         String text =
-                "What is said of " + last.subject() + " also holds for " + Excerpt.join(", ", omittedSubjects) + ".";
+                "The finding about " + last.subject() + " also applies to " + Excerpt.join(", ", omittedSubjects) + ".";
         Finding summary =
                 new Finding(last.code(), Finding.SWARM, omittedSubjects.size() + " more are affected", text, List.of());
         return Stream.concat(findings.stream().limit(MAX_DETAILED_FINDINGS), Stream.of(summary));

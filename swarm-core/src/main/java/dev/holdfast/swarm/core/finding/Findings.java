@@ -46,8 +46,8 @@ public final class Findings {
                 findings.add(Finding.of(
                         FindingCode.CHECK_FAILED,
                         host,
-                        "Holdfast can't check for some problems on " + host,
-                        "The reason: " + Plan.internalError(e).explanation() + "."));
+                        "An internal error keeps Holdfast from checking for some problems on " + host,
+                        "Reason: " + Plan.internalError(e).explanation() + "."));
             }
         }
         findings.replaceAll(finding -> locate(finding, world));
@@ -65,7 +65,7 @@ public final class Findings {
                     FindingCode.RECOVERY_IN_PROGRESS,
                     Finding.SWARM,
                     host + " is repairing the Swarm",
-                    "That restarts Docker and the services there.",
+                    "The recovery restarts Docker and the containers on " + host + ".",
                     List.of()));
         }
         return findings;
@@ -131,7 +131,7 @@ public final class Findings {
                 FindingCode.REPAIR_BLOCKED,
                 rule.label(),
                 "Holdfast cannot complete a repair on " + host,
-                "The reason: " + plan.explanation() + ".",
+                "Reason: " + plan.explanation() + ".",
                 remedy(plan.reason(), world)));
     }
 
@@ -143,9 +143,9 @@ public final class Findings {
         String nodeId =
                 world.persistentState().nodeRoles().ownNode().map(OwnNode::id).orElse("NODE");
         return List.of(
-                "docker node ls   # on another manager; go on only if it shows a Leader, and this host is not Reachable",
-                "docker node demote " + nodeId + "   # there, if it is listed as Unreachable",
-                "docker swarm join-token manager   # there; or worker, if you have demoted this host on purpose",
+                "docker node ls   # on another manager; continue only if it shows a Leader, and this host is not Reachable",
+                "docker node demote " + nodeId + "   # on that manager, if it is listed as Unreachable",
+                "docker swarm join-token manager   # on that manager; use worker if you demoted this host on purpose",
                 "docker swarm leave --force   # on this host; stops its tasks",
                 "docker swarm join --token TOKEN MANAGER:2377   # on this host, as printed");
     }

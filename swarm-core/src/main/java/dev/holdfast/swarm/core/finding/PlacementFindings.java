@@ -100,7 +100,7 @@ final class PlacementFindings {
 
     private static Finding waitingFinding(SwarmService spec, String dataHost, World world) {
         List<String> remedy = new ArrayList<>(stepsToMakeAvailable(dataHost, world));
-        remedy.add("or start it elsewhere without its data:");
+        remedy.add("Or, if " + dataHost + " is permanently lost, start the service on another host without its data:");
         remedy.add(updateCommand(spec, hostConstraints(spec), abandonOption(List.of(dataHost))));
         String text = "Its data is on " + dataHost + ".";
         if (spec.isPinned()) {
@@ -119,9 +119,9 @@ final class PlacementFindings {
                 FindingCode.DATA_LEFT_BEHIND,
                 spec.name(),
                 spec.name() + " is back with its data on " + dataHost,
-                "What it wrote meanwhile is in a volume on " + String.join(", ", dataHosts.former()) + ".",
+                "The data that it wrote in the meantime is in a volume on " + String.join(", ", dataHosts.former()) + ".",
                 List.of(
-                        "copy what you need from there, then:",
+                        "Copy what you need from that volume, and then give it up:",
                         updateCommand(spec, /* constraintsToRemove= */ List.of(), options)));
     }
 
@@ -137,12 +137,12 @@ final class PlacementFindings {
 
         if (dataHosts.current().size() == 1) {
             String dataHost = dataHosts.former().getFirst();
-            remedy.add("to go back to the data on " + dataHost + ", without what was written since:");
+            remedy.add("To return to the data on " + dataHost + ", without anything written since the move:");
             remedy.addAll(stepsToMakeAvailable(dataHost, world));
             remedy.add(updateCommand(spec, hostConstraints(spec), constraintOption(dataHost, taskMap)));
             stayOption = optionToStayOn(dataHosts.current().getFirst(), spec, taskMap);
         }
-        remedy.add("to go on without the data on " + formerHosts + ":");
+        remedy.add("To continue without the data on " + formerHosts + ":");
         remedy.add(updateCommand(
                 spec, /* constraintsToRemove= */ List.of(), stayOption + abandonOption(dataHosts.former())));
         return new Finding(

@@ -85,7 +85,7 @@ public final class ServiceFindings {
                         name,
                         "Docker's firewall rules are missing on " + name,
                         detail,
-                        "sudo systemctl restart docker   # on " + name + ", and after each reload of its firewall");
+                        "sudo systemctl restart docker   # on " + name + "; this restarts its containers");
             case OVERLAY_PACKETS_LOST ->
                 new Finding(
                         code,
@@ -96,7 +96,7 @@ public final class ServiceFindings {
                                         .overlayPort()
                                         .map(port -> " They use UDP port " + port + ".")
                                         .orElse(""),
-                        "sudo holdfast doctor   # on " + name + ": it prints the command that lets the packets pass");
+                        "sudo holdfast doctor   # on " + name + "; prints the firewall command that allows the traffic");
             case PORT_UNUSED ->
                 new Finding(
                         code,
@@ -104,7 +104,7 @@ public final class ServiceFindings {
                         name + " publishes a port on which it does not listen",
                         detail,
                         "docker service update --publish-rm TARGET_PORT " + name
-                                + "   # if that is intended; with its mode, as you published it");
+                                + "   # if the port is not needed");
             case SERVICE_UNREACHABLE ->
                 unreached(name, faults, detail, world)
                         .failingOn(findHostsOnPath(name, faults, world))
@@ -116,7 +116,7 @@ public final class ServiceFindings {
                         ? new Finding(
                                 code,
                                 name,
-                                "Docker does not list the services",
+                                "Docker fails to list the services",
                                 "Holdfast cannot monitor them.",
                                 "docker service ls")
                         : new Finding(
@@ -147,10 +147,10 @@ public final class ServiceFindings {
                     FindingCode.SERVICE_UNREACHABLE, name, title, detail, "sudo docker ps --all --filter name=" + name);
         }
         return new Finding(FindingCode.SERVICE_UNREACHABLE, name, title, detail, """
-                sudo sysctl net.ipv4.ip_forward   # there: it must be 1
+                sudo sysctl net.ipv4.ip_forward   # on each affected host; must be 1
                 sudo nsenter --net=/run/docker/netns/ingress_sbox sysctl net.ipv4.ip_forward   # must be 1 too, for a port in the mesh
                 sudo iptables -S DOCKER-USER; sudo nft list ruleset   # no rule may drop forwarded packets
-                sudo systemctl restart docker   # there, if its firewall was reloaded""");
+                sudo systemctl restart docker   # if the firewall was reloaded; restarts the containers""");
     }
 
     private static List<String> hostsOf(List<CheckResult> faults, World world) {

@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
 public final class NetworkCheck {
 
     private static final String NO_GOSSIP =
-            "Docker has no gossip here, so it finds no name and no other node; systemctl restart docker on this node ends that";
+            "Docker has no gossip on this node, so it cannot resolve or reach tasks on other nodes; restart Docker on this node";
 
     private NetworkCheck() {}
 
@@ -116,8 +116,8 @@ public final class NetworkCheck {
 
     static CheckResult checkOwnGossipPort(SwarmSnapshot snapshot, boolean open) {
         if (!open) {
-            String text = "the overlay network of this node is dead: nothing listens on port 7946;"
-                    + " while the Swarm has a leader, systemctl restart docker ends that";
+            String text = "the overlay network of this node is down, because nothing listens on port 7946;"
+                    + " restart Docker on this node while the Swarm has a leader";
             return CheckResult.ofOwnNode(Kind.NETWORK, snapshot, false, text);
         }
         String hostname = snapshot.self().map(SwarmNode::name).orElse("this node");
@@ -146,8 +146,8 @@ public final class NetworkCheck {
             } else if (open && hostListedAsDown) {
                 // The daemon runs, but its heartbeats do not reach the leader.
                 String text = node.name()
-                        + " is up, but the leader does not hear its Docker; its old tasks may still get traffic."
-                        + " If that lasts, run there: systemctl restart docker";
+                        + " is up, but the leader receives no heartbeats from it, and its old tasks may still get traffic."
+                        + " If this persists, restart Docker on " + node.name();
                 checks.add(overlayFault(node.id(), text));
             }
         }
@@ -168,9 +168,9 @@ public final class NetworkCheck {
         if (failing.isEmpty()) {
             return Optional.empty();
         }
-        String text = "since a force, connections through this node to tasks on other nodes hang ("
+        String text = "connections through this node to tasks on other nodes have been hanging since a forced recovery ("
                 + LoadBalancer.describeNetworks(failing)
-                + "); a restart of Docker on this node ends that: systemctl restart docker";
+                + "); restart Docker on this node";
         return Optional.of(ownOverlayFault(snapshot, text));
     }
 
@@ -203,7 +203,7 @@ public final class NetworkCheck {
                             .map(SwarmNode::name)
                             .sorted()
                             .collect(Collectors.joining(", "))
-                    + "; a restart of Docker on one manager joins the parts: systemctl restart docker";
+                    + "; restart Docker on one manager";
             return List.of(ownOverlayFault(snapshot, text));
         }
         List<CheckResult> checks = new ArrayList<>();
@@ -219,8 +219,8 @@ public final class NetworkCheck {
 
     private static CheckResult isolatedWorker(SwarmNode node) {
         String text = "the worker " + node.name()
-                + " does not gossip with this node, so their tasks don't find each other;"
-                + " if that lasts two minutes, restart Docker on " + node.name();
+                + " does not gossip with this node, so their tasks cannot reach each other;"
+                + " if this persists for two minutes, restart Docker on " + node.name();
         return overlayFault(node.id(), text);
     }
 

@@ -162,7 +162,7 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
             return Optional.of(CheckResult.notChecked(
                     Kind.PORT,
                     "port " + port.port() + "/" + port.protocol() + " of " + service
-                            + ", because only TCP ports can be tried"));
+                            + ", because only TCP ports can be probed"));
         }
         if (port.ingress() && endpoint.host().contains(":")) {
             return Optional.of(CheckResult.notChecked(Kind.PORT, name() + ", because the ingress mesh has no IPv6"));
@@ -182,10 +182,10 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
                     Optional.of(service),
                     Optional.empty(),
                     State.NOT_KNOWN_YET,
-                    "some ports have not been tried yet");
+                    "some ports have not been probed yet");
         }
         if (outcome == PortOutcome.PLACEHOLDER) {
-            return result(Kind.RULES, State.FAILED, "accepts connections, but passes none on");
+            return result(Kind.RULES, State.FAILED, "accepts connections, but forwards none");
         }
         if (failures == null || (outcome.answers() && !failures.isFrequent(world.now()) && !failures.isLossy())) {
             return result(Kind.PORT, State.GOOD, "accepts connections");
@@ -208,7 +208,7 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
     }
 
     private CheckResult unsteady() {
-        return result(Kind.PORT, State.NOT_KNOWN_YET, "does not answer steadily yet");
+        return result(Kind.PORT, State.NOT_KNOWN_YET, "does not answer reliably yet");
     }
 
     private CheckResult result(Kind kind, State state, String text) {

@@ -97,7 +97,7 @@ public record ServiceHealth(
         if (Timestamp.later(lastListed, nodesChanged).isYoungerThan(SERVICE_LIST_TIMEOUT, world.now())) {
             return Optional.empty();
         }
-        String text = "Docker does not list the services or their tasks, so nothing is checked";
+        String text = "Docker fails to list the services or their tasks, so they are not monitored";
         return Optional.of(withSingleFault(CheckResult.ofOwnNode(Kind.LIST, snapshot, false, text)));
     }
 
@@ -153,8 +153,9 @@ public record ServiceHealth(
                     CheckResult.notKnownYet(Kind.OVERLAY, "the networks have not been checked since the last change"));
         }
         if (!workload.includesEndedTasks()) {
-            String skipped = "tasks that have ended or fail again and again, because the Swarm keeps too many."
-                    + " So a service that a force stops is not started again; lower --task-history-limit, and restart the agent";
+            String skipped = "finished tasks and crash loops, because the task history is too large to read."
+                    + " Holdfast therefore cannot restart a service that a forced recovery stops."
+                    + " Lower the limit with docker swarm update --task-history-limit 5, and restart the agent";
             checks.add(CheckResult.notChecked(Kind.TASKS, skipped));
         }
         checks.addAll(pausedContainerResults(world));
@@ -166,7 +167,7 @@ public record ServiceHealth(
         List<CheckResult> checks = new ArrayList<>();
         for (TaskContainer task : world.containers()) {
             if (task.paused()) {
-                String text = "a task of %s is paused; docker unpause %.12s resumes it"
+                String text = "a task of %s is paused; to resume it, run docker unpause %.12s"
                         .formatted(task.service(), task.containerId());
                 checks.add(CheckResult.ofService(Kind.CONTAINER, task.service(), false, text));
             }
@@ -182,13 +183,18 @@ public record ServiceHealth(
                     Optional.empty(),
                     Optional.of(node.id()),
                     State.NOT_KNOWN_YET,
-                    name + ", not known yet: the leader has not heard it");
+                    name + " has not reported to the leader yet");
         }
         // This node is evidently not down, so its heartbeats must be getting lost.
         String text = isThisNode
-                ? "the leader does not hear " + name
+                ? "the leader receives no heartbeats from " + name
                 : name + " is " + node.state().label();
         return CheckResult.ofNode(Kind.NODE, node.id(), false, text);
+    }
+
+    /** Returns whether no check of the services or networks has failed or is pending. Nodes may still be down. */
+    public boolean areServicesHealthy() {
+        return faults.stream().allMatch(fault -> fault.kind() == Kind.NODE);
     }
 
     /** Returns false if Docker failed to list the services, so that nothing was checked. */
@@ -234,7 +240,7 @@ public record ServiceHealth(
                 .distinct()
                 .toList();
         if (texts.isEmpty()) {
-            return services == 0 ? "there are none" : "all run as wanted: " + services;
+            return services == 0 ? "none deployed" : services + " healthy";
         }
         return Excerpt.join("; ", texts);
     }

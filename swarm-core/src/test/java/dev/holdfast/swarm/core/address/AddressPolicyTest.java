@@ -932,8 +932,8 @@ class AddressPolicyTest {
             assertThat(runSeconds(3)).containsExactly(OUTDONE, FIT, FIT);
             assertThat(a.assessment().explanation()).isEqualTo("Docker's firewall rules are missing for port 80");
             assertThat(findings())
-                    .containsExactly("error: Docker's firewall rules are gone on host1."
-                            + " Seen: port 80 of web on host1 accepts connections, but passes none on."
+                    .containsExactly("error: Docker's firewall rules are missing on host1."
+                            + " Details: port 80 of web on host1 accepts connections, but passes none on."
                             + " | sudo systemctl restart docker   # on host1, and after each reload of its firewall");
         }
 
@@ -1003,7 +1003,7 @@ class AddressPolicyTest {
             assertThat(findings())
                     .containsExactly(
                             "error: Connections to web fail on every host."
-                                    + " Seen: port 80 of web on host1 does not answer; port 80 of web on host2 does not answer;"
+                                    + " Details: port 80 of web on host1 does not answer; port 80 of web on host2 does not answer;"
                                     + " port 80 of web on host3 does not answer. | sudo sysctl net.ipv4.ip_forward   # there: it must be 1");
 
             nodes.forEach(node -> node.openPorts = ALL_PORTS);
@@ -1043,7 +1043,7 @@ class AddressPolicyTest {
             assertThat(runSeconds(STEADY_STATE_SECONDS)).containsOnly(FIT);
             assertThat(findings())
                     .containsExactly(
-                            "note: web publishes a port on which it does not listen. Seen: port 443 refuses connections, while another port answers."
+                            "note: web publishes a port on which it does not listen. Details: port 443 refuses connections, while another port answers."
                                     + " | docker service update --publish-rm TARGET_PORT web   # if that is intended; with its mode, as you published it");
 
             nodes.forEach(node -> node.openPorts = NO_PORTS);
@@ -1074,7 +1074,7 @@ class AddressPolicyTest {
                     .isEqualTo(
                             isFault
                                     ? List.of(
-                                            "error: Connections to web fail on host1. Seen: port 80 of web on host1 fails many connections."
+                                            "error: Connections to web fail on host1. Details: port 80 of web on host1 fails many connections."
                                                     + " | sudo docker ps --all --filter name=web")
                                     : List.of());
         }
@@ -1087,7 +1087,7 @@ class AddressPolicyTest {
             assertThat(runSeconds(70)).containsExactly(OUTDONE, FIT, FIT);
             assertThat(findings())
                     .containsExactly(
-                            "error: Connections to web fail on host1. Seen: port 80 of web on host1 fails many connections."
+                            "error: Connections to web fail on host1. Details: port 80 of web on host1 fails many connections."
                                     + " | sudo docker ps --all --filter name=web");
         }
 

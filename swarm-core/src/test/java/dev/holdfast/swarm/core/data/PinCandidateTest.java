@@ -88,7 +88,7 @@ class PinCandidateTest {
         assertThat(DataFindings.of(swarm.builder.world())).noneMatch(Finding::isProblem);
         assertThat(swarm.findingText(FindingCode.PIN_NOT_IN_STACK_FILE)).isEqualTo("""
                 Some pins are not in your stack files yet. The next deploy removes them from: db.
-                sudo holdfast pin   # prints the lines""");
+                sudo holdfast pin   # prints the constraints to add""");
         assertThat(swarm.advanceSeconds(3600).describePlan(Rules.UNPIN)).isEmpty();
 
         assertThat(DataFindings.of(swarm.redeploy().poll().builder.world()))

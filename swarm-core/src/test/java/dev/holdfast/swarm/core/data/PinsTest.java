@@ -46,7 +46,7 @@ class PinsTest {
     private static final int BEYOND_ALL_TIMEOUTS_SECONDS = 900;
 
     /** A pin is a service update, so it replaces the spec that a rollback would restore. */
-    private static final String ROLLBACK_WARNING = "costs its docker service rollback";
+    private static final String ROLLBACK_WARNING = "the version that docker service rollback would restore";
 
     private final DataFixture swarm = new DataFixture().poll();
 
@@ -65,7 +65,7 @@ class PinsTest {
     void warnsButDoesNotPinInHealthySwarm() {
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.SERVICE_NOT_PINNED)).isEqualTo("""
-                db is not tied to its data. Any reboot, crash or update can start these without their data: db.
+                db is not pinned to its data. After a reboot, crash or update, Swarm may start these services on a host without their data: db.
                 sudo holdfast pin --all""");
     }
 
@@ -165,8 +165,8 @@ class PinsTest {
         assertThat(swarm.describePlan(Rules.UNPIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE))
                 .contains(
-                        "waits for host3",
-                        ROLLBACK_WARNING,
+                        "db is down until host3 is available",
+                        "Do not run docker stack deploy",
                         "docker service update --constraint-rm node.hostname==host3 --label-add holdfast.abandon=host3 db");
 
         // host3 returns and runs db, but its coming rejoin will stop the task again.

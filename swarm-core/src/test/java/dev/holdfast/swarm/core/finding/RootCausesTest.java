@@ -47,14 +47,14 @@ class RootCausesTest {
         // cause, subject of the cause, effect, remedies that each effect keeps
         "NODE_DOWN, m2, DATA_HOST_UNAVAILABLE, 0",
         "TWO_LEADERS, swarm, DATA_HOST_UNAVAILABLE, 0",
-        "SERVICE_UNREACHABLE, web, REPAIR_BLOCKED, 1",
+        "OVERLAY_BROKEN, m1, REPAIR_BLOCKED, 1",
         "HOST_UNREACHABLE, m1, TEMPORARY_PIN, 0"
     })
     void keepsOnlyTheRemediesOfObstaclesAmongTheEffects(
             FindingCode cause, String subject, FindingCode effect, int expectedRemedies) {
         List<Finding> grouped = RootCauses.group(List.of(
-                new Finding(effect, "db", "", "do this"),
-                new Finding(effect, "web", "", "do this"),
+                new Finding(effect, "db", "", "do this").failingOn(List.of(subject)),
+                new Finding(effect, "web", "", "do this").failingOn(List.of(subject)),
                 finding(cause, subject)));
         assertThat(grouped).extracting(Finding::code).containsExactly(cause);
         assertThat(grouped.getFirst().effects())
@@ -63,14 +63,14 @@ class RootCausesTest {
     }
 
     @Test
-    void listsServicesUnderTheFirstOfTwoNodesThatAreDown() {
+    void listsServicesUnderTheNodeThatTheyDependOn() {
         List<Finding> grouped = RootCauses.group(List.of(
                 finding(NODE_DOWN, "m2"),
                 finding(NODE_DOWN, "m1"),
                 finding(NODE_ON_HOLD, "m1"),
-                finding(TEMPORARY_PIN, "cache"),
+                finding(TEMPORARY_PIN, "cache").failingOn(List.of("m2")),
                 finding(SERVICE_DEGRADED, "db"),
-                finding(DATA_HOST_UNAVAILABLE, "db")));
+                finding(DATA_HOST_UNAVAILABLE, "db").failingOn(List.of("m2"))));
         assertThat(grouped)
                 .map(root -> root.flatten().map(Finding::key).toList())
                 .containsExactly(
@@ -99,15 +99,15 @@ class RootCausesTest {
                                 reportedBy("a", NODE_DOWN, "c"),
                                 reportedBy("b", NODE_DOWN, "c"),
                                 reportedBy("a", SERVICE_DEGRADED, "db"),
-                                reportedBy("a", DATA_HOST_UNAVAILABLE, "db"),
-                                reportedBy("a", NO_FAULT_TOLERANCE, "swarm")),
+                                reportedBy("a", DATA_HOST_UNAVAILABLE, "db", "c"),
+                                reportedBy("a", NO_FAULT_TOLERANCE, "swarm", "c")),
                         List.of(new Root("host-unreachable/c", /* effects= */ 5))),
                 Arguments.of(
                         "Docker is down on one host",
                         List.of(
                                 reportedBy("a", NODE_DOWN, "c"),
-                                reportedBy("a", SERVICE_UNREACHABLE, "web"),
-                                reportedBy("b", NO_FAULT_TOLERANCE, "swarm"),
+                                reportedBy("a", SERVICE_UNREACHABLE, "web", "c"),
+                                reportedBy("b", NO_FAULT_TOLERANCE, "swarm", "c"),
                                 reportedBy("c", INSTANCE_FAULT, "VI"),
                                 reportedBy("c", DOCKER_DOWN, "c"),
                                 finding(NO_FAILOVER_TARGET, "vip")),
@@ -118,7 +118,7 @@ class RootCausesTest {
                                 finding(HOST_UNREACHABLE, "b"),
                                 finding(HOST_UNREACHABLE, "c"),
                                 finding(NO_FAILOVER_TARGET, "vip"),
-                                reportedBy("a", SWARM_NO_LEADER, "swarm"),
+                                reportedBy("a", SWARM_NO_LEADER, "swarm", "a", "b", "c"),
                                 reportedBy("a", RECOVERY_BLOCKED, "x")),
                         List.of(new Root("host-unreachable/b", /* effects= */ 4))),
                 Arguments.of(
@@ -128,8 +128,8 @@ class RootCausesTest {
                                 reportedBy("a", NODE_DOWN, "b"),
                                 reportedBy("a", NODE_DOWN, "c"),
                                 reportedBy("b", NODE_DOWN, "a"),
-                                reportedBy("a", SERVICE_DEGRADED, "web"),
-                                reportedBy("b", REPAIR_BLOCKED, "rejoin"),
+                                reportedBy("a", SERVICE_DEGRADED, "web", "b"),
+                                reportedBy("b", REPAIR_BLOCKED, "rejoin", "b"),
                                 reportedBy("a", FORCED_EXTERNALLY, "a")),
                         List.of(new Root("two-leaders/swarm", /* effects= */ 6))),
                 Arguments.of(
@@ -149,7 +149,7 @@ class RootCausesTest {
                         List.of(
                                 reportedBy("a", FORCED_EXTERNALLY, "b"),
                                 reportedBy("a", NODE_DOWN, "c"),
-                                reportedBy("a", NO_FAULT_TOLERANCE, "swarm")),
+                                reportedBy("a", NO_FAULT_TOLERANCE, "swarm", "c")),
                         List.of(
                                 new Root("node-down/c", /* effects= */ 1),
                                 new Root("forced-externally/b", /* effects= */ 0))),
@@ -158,7 +158,7 @@ class RootCausesTest {
                         List.of(
                                 reportedBy("a", NODE_DOWN, "c"),
                                 reportedBy("c", SWARM_NO_LEADER, "c"),
-                                reportedBy("a", NO_FAULT_TOLERANCE, "swarm")),
+                                reportedBy("a", NO_FAULT_TOLERANCE, "swarm", "c")),
                         List.of(new Root("swarm-no-leader/c", /* effects= */ 2))),
                 Arguments.of(
                         "three hosts report the same problem",
@@ -234,7 +234,7 @@ class RootCausesTest {
         return new Finding(code, subject, "some text", List.of());
     }
 
-    private static Finding reportedBy(String host, FindingCode code, String subject) {
-        return finding(code, subject).asLocal(host);
+    private static Finding reportedBy(String host, FindingCode code, String subject, String... failsOn) {
+        return finding(code, subject).asLocal(host).failingOn(List.of(failsOn));
     }
 }

@@ -436,7 +436,7 @@ class NodeReturnTest {
         assertThat(findings(FindingCode.NODE_RETURN_UNPROTECTED))
                 .map(Finding::text)
                 .containsExactly(
-                        "When host4 returns, two tasks may share a volume. These may still run there: db. Under the policy observe, Holdfast does not hold the node back.");
+                        "When host4 returns, two tasks may share a volume. These services may still be running on it: db. Holdfast does not pause the node, because the policy is observe.");
     }
 
     @Test
@@ -737,7 +737,7 @@ class NodeReturnTest {
         assertThat(findings(FindingCode.VOLUME_SHARED))
                 .map(Finding::text)
                 .containsExactly(
-                        "Two tasks of db have shared a volume. On host1, the new one started before the old one had ended. That can damage the data.");
+                        "Two tasks of db used the same volume at once. On host1, the new task started before the old one had stopped, which can corrupt the data.");
 
         deploy(database().startFirst());
         assertThat(findings(FindingCode.VOLUME_SHARED)).isEmpty();

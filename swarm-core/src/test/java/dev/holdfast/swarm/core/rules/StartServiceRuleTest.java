@@ -34,10 +34,10 @@ class StartServiceRuleTest {
 
     /** The advice in the status of a service that the force has stopped and that the agent does not start. */
     private static final String START_MANUALLY =
-            " (healing stopped it, and Swarm does not restart it; docker service update --force web does)";
+            ". The recovery stopped a task, and Swarm will not replace it. To start it, run docker service update --force web";
 
     /** The status of a service whose task has ended by itself, so that nothing serves its published port. */
-    private static final String ENDED_BY_ITSELF = "web 0/1, done, so its port is dead";
+    private static final String ENDED_BY_ITSELF = "web has completed, so nothing serves its published port";
 
     private final RecoveryFixture host = new RecoveryFixture();
 
@@ -128,7 +128,7 @@ class StartServiceRuleTest {
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isZero();
-        assertThat(describeMissingTasks()).doesNotContain("healing stopped it");
+        assertThat(describeMissingTasks()).doesNotContain("The recovery stopped a task");
     }
 
     @Test
@@ -182,7 +182,7 @@ class StartServiceRuleTest {
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(0);
-        assertThat(describeMissingTasks()).isEqualTo("web 0/1" + START_MANUALLY);
+        assertThat(describeMissingTasks()).isEqualTo("web has 0/1 replicas running" + START_MANUALLY);
     }
 
     @Test
@@ -286,7 +286,7 @@ class StartServiceRuleTest {
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(0);
-        assertThat(describeMissingTasks()).isEqualTo("web 0/2" + START_MANUALLY);
+        assertThat(describeMissingTasks()).isEqualTo("web has 0/2 replicas running" + START_MANUALLY);
     }
 
     @Test
@@ -299,7 +299,7 @@ class StartServiceRuleTest {
         restartAgentAndRun();
 
         assertThat(host.count(Action.START_SERVICE)).isEqualTo(3);
-        assertThat(describeMissingTasks()).isEqualTo("web 0/1" + START_MANUALLY);
+        assertThat(describeMissingTasks()).isEqualTo("web has 0/1 replicas running" + START_MANUALLY);
     }
 
     @Test
