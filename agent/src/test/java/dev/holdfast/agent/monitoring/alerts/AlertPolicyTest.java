@@ -345,7 +345,7 @@ class AlertPolicyTest {
         assertThat(cluster.recover())
                 .extracting(AlertMessage::text)
                 .containsExactly(
-                        "b cannot reach a. 10.0.0.70 failed over to b in 3.6 s.\nAction: Switch on a, or check the network connection and that Holdfast is running.",
+                        "b cannot reach a. 10.0.0.70 failed over to b in 3.6 s.\nAction: Power on a, or check the network connection and that Holdfast is running.",
                         "a is reachable again after 10 min 5 s.");
     }
 
@@ -358,7 +358,7 @@ class AlertPolicyTest {
 
         assertThat(cluster.recover().get(2).text())
                 .isEqualTo(
-                        "a cannot reach c.\nAction: Switch on c, or check the network connection and that Holdfast is running.");
+                        "a cannot reach c.\nAction: Power on c, or check the network connection and that Holdfast is running.");
     }
 
     @Test

@@ -38,7 +38,7 @@ class MessageComposerTest {
 
     static Stream<Arguments> plans() {
         String lost = "c cannot reach a and b.\nThe Swarm has no leader. Nothing moves.";
-        String switchOn = "\nAction: Switch on a and b, or check the network connection and that Holdfast is running.";
+        String switchOn = "\nAction: Power on a and b, or check the network connection and that Holdfast is running.";
         String manual = lost + policyIsManual("c") + switchOn + healNowOn("c");
         return Stream.of(
                 Arguments.of("guarded", "wait", "hold", lost + switchOn),
@@ -110,7 +110,7 @@ class MessageComposerTest {
         assertThat(message.text())
                 .isEqualTo("c cannot reach a and b.\nThe Swarm has no leader. Nothing moves."
                         + (manualHost == null ? "" : policyIsManual(manualHost))
-                        + "\nAction: Switch on a and b, or check the network connection and that Holdfast is running."
+                        + "\nAction: Power on a and b, or check the network connection and that Holdfast is running."
                         + (manualHost == null ? "" : healNowOn("e")));
     }
 
@@ -136,7 +136,7 @@ class MessageComposerTest {
         assertThat(message.text()).isEqualTo("""
                 c cannot reach a.
                 Action: Bring a host back into service: sudo holdfast maintenance off
-                Action: Switch on a, or check the network connection and that Holdfast is running.""");
+                Action: Power on a, or check the network connection and that Holdfast is running.""");
     }
 
     private AlertMessage compose(String clusterJson) {
