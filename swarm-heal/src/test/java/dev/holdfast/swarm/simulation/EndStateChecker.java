@@ -275,7 +275,12 @@ final class EndStateChecker {
         // Without another peer, such a daemon lists none at all, which is no evidence of the fault.
         boolean hasGossipPeer =
                 simulation.daemons.stream().anyMatch(other -> other != docker && docker.gossipsWith(other));
-        if (docker.selfDropped && hasGossipPeer && usesOverlay) {
+        // One of only two managers must not restart Docker, because the Swarm needs its vote. Its agent has to say so.
+        boolean mustAskOperator = docker.selfDropped
+                && docker.isActive()
+                && docker.branch.store.memberCount() == 2
+                && host.isRefusing(Reason.WOULD_LOSE_QUORUM);
+        if (docker.selfDropped && hasGossipPeer && usesOverlay && !mustAskOperator) {
             addViolation(
                     Violation.Kind.OVERLAY_BROKEN,
                     docker + " has dropped itself from the gossip",
