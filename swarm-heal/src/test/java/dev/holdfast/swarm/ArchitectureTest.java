@@ -63,10 +63,10 @@ class ArchitectureTest {
     }
 
     @Test
-    void changesDockerOnlyFromExecutorAndDataWatchdog() {
+    void changesDockerOnlyFromExecutorAndPinWatchdog() {
         noClasses()
                 .that()
-                .haveNameNotMatching(".*\\.loop\\.(Executor|DataWatchdog)")
+                .haveNameNotMatching(".*\\.loop\\.(Executor|PinWatchdog)")
                 .should()
                 .accessTargetWhere(target(annotatedWith(Mutating.class)))
                 .check(CLASSES);

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Executes the operations that the healing rules propose and the {@link Gate}, the safety checks common to all
- * rules, has admitted. Apart from the {@link DataWatchdog}, this is the only code that changes Docker. The
+ * rules, has admitted. Apart from the {@link PinWatchdog}, this is the only code that changes Docker. The
  * executor has no state of its own. The {@link Reconciler} calls it on a background thread, for one operation at
  * a time. An interrupt means that the agent is stopping.
  *
@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * the rule and the gate decide again on the fresh results (the <em>final check</em>); the operation is sent; and
  * its result is journaled.
  *
- * <p>A force may have to be followed within seconds by pins and pauses. In case the agent crashes in between,
+ * <p>A force may have to be followed within seconds by pins. In case the agent crashes in between,
  * a watchdog process applies them too. It is {@linkplain
  * #startWatchdogIfNeeded started} first, so that its JVM warms up while the queries run, and {@linkplain #armWatchdog
  * armed} after the final check. Closing a watchdog that was never armed stops it.
@@ -116,10 +116,7 @@ final class Executor {
             }
             refreshQueries(rule, admitted);
             try {
-                // Only the pins are so urgent that the force must wait for it.
-                if (!requiredPins(admitted).isEmpty()) {
-                    watchdog.awaitReady();
-                }
+                watchdog.awaitReady();
             } catch (IOException e) {
                 return mayRunWithoutWatchdog(admitted) ? finalCheck(rule, journaled) : watchdogUnavailable(e);
             }
@@ -156,16 +153,13 @@ final class Executor {
         }
     }
 
-    /** Starts a watchdog if the action is a force that endangers data. Throws if that fails and it must not run without one. */
+    /** Starts a watchdog if the action needs pins. Throws if that fails and the action must not run without one. */
     private HostGateway.Watchdog startWatchdogIfNeeded(Plan.Act admitted) throws IOException {
-        boolean mayNeedPauses = admitted.action() == Action.FORCE
-                && world.get().persistentState().taskMap().services().stream()
-                        .anyMatch(service -> service.spec().localData());
-        if (requiredPins(admitted).isEmpty() && !mayNeedPauses) {
+        if (requiredPins(admitted).isEmpty()) {
             return NO_WATCHDOG;
         }
         try {
-            return environment.host().startDataWatchdog();
+            return environment.host().startPinWatchdog();
         } catch (IOException | RuntimeException e) {
             if (mayRunWithoutWatchdog(admitted)) {
                 return NO_WATCHDOG;
@@ -177,12 +171,11 @@ final class Executor {
     /** Hands the final plan's pins, if any, to the watchdog. Returns that plan, or the reason to cancel it. */
     private static Plan armWatchdog(HostGateway.Watchdog watchdog, Plan.Act admitted, Plan finalPlan) {
         List<Operation.ServicePin> pins = requiredPins(finalPlan);
-        if (!(finalPlan instanceof Plan.Act) || isAgentStopping()) {
+        if (pins.isEmpty() || isAgentStopping()) {
             return finalPlan;
         }
-        if (requiredPins(admitted).isEmpty() && !pins.isEmpty()) {
-            // The need for pins arose during the final check, so no watchdog is ready. The next attempt will wait for
-            // one.
+        if (requiredPins(admitted).isEmpty()) {
+            // The need for pins arose during the final check, so no watchdog is running. The next attempt starts one.
             return new Plan.Refuse(Reason.STALE_EVIDENCE, "a service now needs to be pinned first");
         }
         try {
@@ -195,7 +188,7 @@ final class Executor {
 
     /** A force that needs pins proceeds without the watchdog only if an operator has ordered it with {@code holdfast heal now}. */
     private static boolean mayRunWithoutWatchdog(Plan.Act act) {
-        return requiredPins(act).isEmpty() || act.reason() == Reason.OPERATOR_REQUEST;
+        return act.reason() == Reason.OPERATOR_REQUEST;
     }
 
     private static Plan watchdogUnavailable(Exception cause) {

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Carries out the healing operations that go to the operating system instead of Docker's API: restarting the
  * Docker daemon, resetting stalled TCP connections, removing network links, and starting the
- * {@link DataWatchdogProcess}.
+ * {@link PinWatchdogProcess}.
  */
 public final class LinuxHostGateway implements HostGateway {
 
@@ -49,7 +49,7 @@ public final class LinuxHostGateway implements HostGateway {
 
     private final URI dockerHost;
     private final BiFunction<String, String, OverlayOutcome> overlayProbe;
-    private @Nullable DataWatchdogProcess watchdog;
+    private @Nullable PinWatchdogProcess watchdog;
 
     LinuxHostGateway(URI dockerHost, BiFunction<String, String, OverlayOutcome> overlayProbe) {
         this.overlayProbe = overlayProbe;
@@ -57,12 +57,12 @@ public final class LinuxHostGateway implements HostGateway {
     }
 
     @Override
-    public Watchdog startDataWatchdog() throws IOException {
+    public Watchdog startPinWatchdog() throws IOException {
         // The watchdog of an earlier, failed attempt may still be running.
         if (watchdog != null) {
             watchdog.kill();
         }
-        watchdog = DataWatchdogProcess.start(dockerHost);
+        watchdog = PinWatchdogProcess.start(dockerHost);
         return watchdog;
     }
 

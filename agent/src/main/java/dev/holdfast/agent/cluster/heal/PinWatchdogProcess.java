@@ -6,13 +6,12 @@ import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
-import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.host.DetachedProcess;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.host.Threads;
-import dev.holdfast.swarm.loop.DataWatchdog;
+import dev.holdfast.swarm.loop.PinWatchdog;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -29,12 +28,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Runs a {@link DataWatchdog} in a child JVM, which outlives an agent that crashes during a force.
+ * Runs a {@link PinWatchdog} in a child JVM, which outlives an agent that crashes during a force.
  *
  * <p>{@link #main} is the child's side, and an instance is the agent's handle. The child writes one byte when it
  * is ready and then reads the pins as JSON from stdin. It exits if stdin closes without any input.
  */
-final class DataWatchdogProcess implements HostGateway.Watchdog {
+final class PinWatchdogProcess implements HostGateway.Watchdog {
 
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
     private static final int READY_BYTE = 0;
@@ -44,18 +43,16 @@ final class DataWatchdogProcess implements HostGateway.Watchdog {
     /** Whether the child has received the pins. It then outlives {@link #close}, and exits by itself. */
     private boolean armed;
 
-    private DataWatchdogProcess(Process process) {
+    private PinWatchdogProcess(Process process) {
         this.process = process;
     }
 
     /** Runs the child process. The only argument is the URI of the Docker daemon. */
     static void main(String[] args) throws IOException, InterruptedException {
         DockerConnection docker = new DockerConnection(URI.create(args[0]));
-        DockerSwarmGateway swarm = new DockerSwarmGateway(docker);
-        DataWatchdog watchdog = new DataWatchdog(
-                swarm,
+        PinWatchdog watchdog = new PinWatchdog(
+                new DockerSwarmGateway(docker),
                 new DockerServiceGateway(docker),
-                new DockerSwarmAdministration(docker, swarm),
                 HealClock.system(),
                 Threads.of(Executors.newVirtualThreadPerTaskExecutor()));
         ObjectReader reader = StateFolder.JSON.readerForListOf(Operation.ServicePin.class);
@@ -70,14 +67,14 @@ final class DataWatchdogProcess implements HostGateway.Watchdog {
     }
 
     /** Starts the child process. */
-    static DataWatchdogProcess start(URI dockerHost) throws IOException {
+    static PinWatchdogProcess start(URI dockerHost) throws IOException {
         // Reuse the agent's own java command and JVM options, including its AOT cache.
         List<String> command = Arrays.stream(
                         Files.readString(Path.of("/proc/self/cmdline")).split("\0"))
                 .takeWhile(argument -> !argument.equals("dev.holdfast.agent.Main"))
                 .collect(Collectors.toCollection(ArrayList::new));
-        command.addAll(List.of(DataWatchdogProcess.class.getName(), dockerHost.toString()));
-        return new DataWatchdogProcess(DetachedProcess.builder(command)
+        command.addAll(List.of(PinWatchdogProcess.class.getName(), dockerHost.toString()));
+        return new PinWatchdogProcess(DetachedProcess.builder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start());
     }
