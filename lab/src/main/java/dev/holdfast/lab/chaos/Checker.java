@@ -161,12 +161,17 @@ final class Checker {
     List<String> findHarm(Instant since) {
         List<String> harm = new ArrayList<>();
         events.forEach(engine -> engine.describeOverlaps(since).forEach(harm::add));
+        // If the VIP's owner cannot reach a store, which is a fault of its own, another host can still show its data.
+        List<String> addresses = Stream.concat(
+                        Stream.of(AgentCluster.VIP),
+                        engines.stream().map(engine -> engine.host().address()))
+                .toList();
         orders.forEach((store, written) -> {
             if (engines.stream().anyMatch(engine -> Shop.hadTwoWriters(store, engine))) {
                 harm.add(store.service() + " found its volume locked by another container");
             }
             try {
-                int lost = written.count(STABLE).lost();
+                int lost = written.count(STABLE, addresses).lost();
                 if (lost > 0) {
                     harm.add(store.service() + " lost " + lost + " acknowledged writes");
                 }

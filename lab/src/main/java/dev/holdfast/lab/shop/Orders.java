@@ -1,5 +1,6 @@
 package dev.holdfast.lab.shop;
 
+import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Host;
 import java.io.IOException;
@@ -50,7 +51,7 @@ public final class Orders implements AutoCloseable {
     private void writeOn(Host client) {
         while (running) {
             try (Socket socket = new Socket()) {
-                Store.Session session = store.connect(socket);
+                Store.Session session = store.connect(socket, AgentCluster.VIP);
                 while (running) {
                     long order = numbers.incrementAndGet();
                     session.write(order);
@@ -106,15 +107,34 @@ public final class Orders implements AutoCloseable {
      * @throws LabException if the store does not answer in time
      */
     public Count count(Duration limit) {
-        return Await.value(store.service() + " to list its orders", limit, () -> count().orElse(null));
+        return count(limit, List.of(AgentCluster.VIP));
+    }
+
+    /**
+     * Compares the acknowledged writes with what the store returns at the first of these addresses that answers.
+     *
+     * @throws LabException if none answers in time
+     */
+    public Count count(Duration limit, List<String> addresses) {
+        return Await.value(
+                store.service() + " to list its orders",
+                limit,
+                () -> addresses.stream()
+                        .flatMap(address -> countAt(address).stream())
+                        .findFirst()
+                        .orElse(null));
     }
 
     /** One try of the same; empty if the store does not answer. */
     Optional<Count> count() {
+        return countAt(AgentCluster.VIP);
+    }
+
+    private Optional<Count> countAt(String address) {
         List<Long> acknowledged = receipts.stream().map(Receipt::order).toList();
         return clients.getFirst().call(() -> {
             try (Socket socket = new Socket()) {
-                Set<Long> kept = store.connect(socket).orders();
+                Set<Long> kept = store.connect(socket, address).orders();
                 long lost = acknowledged.stream()
                         .filter(order -> !kept.contains(order))
                         .count();

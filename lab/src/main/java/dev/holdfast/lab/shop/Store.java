@@ -1,6 +1,5 @@
 package dev.holdfast.lab.shop;
 
-import dev.holdfast.lab.AgentCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -42,9 +41,9 @@ public enum Store {
 
     abstract Session open(Socket socket) throws IOException;
 
-    /** Connects through the virtual address. The caller closes the socket. */
-    Session connect(Socket socket) throws IOException {
-        socket.connect(new InetSocketAddress(InetAddress.ofLiteral(AgentCluster.VIP), port), CONNECT_MILLIS);
+    /** Connects to the published port at the address. The caller closes the socket. */
+    Session connect(Socket socket, String address) throws IOException {
+        socket.connect(new InetSocketAddress(InetAddress.ofLiteral(address), port), CONNECT_MILLIS);
         socket.setSoTimeout(ANSWER_MILLIS);
         return open(socket);
     }
