@@ -74,7 +74,7 @@ public interface ServiceGateway {
      */
     ApiReply<Set<String>> listGossipPeers();
 
-    /** Lists the settings of the overlay networks. Requires a leader. */
+    /** Lists the settings of the overlay networks. A manager needs a leader, and a worker lists only those that it uses. */
     default ApiReply<List<OverlayNetwork>> listOverlayNetworks() {
         return new ApiReply.Ok<>(List.of());
     }

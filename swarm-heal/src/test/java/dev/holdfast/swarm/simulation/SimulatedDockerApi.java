@@ -20,6 +20,7 @@ import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
@@ -494,6 +495,12 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 .filter(this::isGossipPeer)
                 .map(other -> other.host.address)
                 .collect(Collectors.toSet()));
+    }
+
+    @Override
+    public ApiReply<List<OverlayNetwork>> listOverlayNetworks() {
+        return callDaemon(() -> List.of(new OverlayNetwork(
+                "ingress", /* ingress= */ true, List.of(), /* hasOwnMtu= */ false, /* encrypted= */ false)));
     }
 
     private boolean isGossipPeer(SimulatedDocker other) {

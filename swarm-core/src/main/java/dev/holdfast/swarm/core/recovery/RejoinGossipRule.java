@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.Gossip;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -57,6 +59,9 @@ public final class RejoinGossipRule implements Rule {
         List<PollRequest> requests = new ArrayList<>();
         if (restartIsDue || !managers.isEmpty()) {
             requests.add(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_NORMAL));
+        }
+        if (!managers.isEmpty() && isWorkerWithoutPeers(world)) {
+            requests.add(new PollRequest(new Query.ListOverlayNetworks(), Timing.POLL_SLOW));
         }
         managers.stream()
                 .filter(manager -> isMissingFromGossip(manager, world))
@@ -205,6 +210,23 @@ public final class RejoinGossipRule implements Rule {
     }
 
     private static boolean isMissingFromGossip(AgentReport manager, World world) {
-        return world.gossip().membershipOf(manager.swarm().nodeAddress()) == Gossip.Membership.MISSING;
+        return world.gossip().membershipOf(manager.swarm().nodeAddress()) == Gossip.Membership.MISSING
+                || (isWorkerWithoutPeers(world) && hasIngressNetwork(world));
+    }
+
+    /**
+     * Returns whether this worker lists no gossip peer, not even itself. That is normal without an ingress network.
+     * With one, the daemon has dropped itself from the gossip and has then lost all other nodes.
+     */
+    private static boolean isWorkerWithoutPeers(World world) {
+        return world.docker().is(SwarmState.WORKER)
+                && world.successfulResult(new Query.ListGossipPeers())
+                        .filter(Set::isEmpty)
+                        .isPresent();
+    }
+
+    private static boolean hasIngressNetwork(World world) {
+        return world.successfulResult(new Query.ListOverlayNetworks()).orElse(List.of()).stream()
+                .anyMatch(OverlayNetwork::ingress);
     }
 }

@@ -124,6 +124,7 @@ final class RecoveryFixture {
         builder.addSensor(query -> switch (query) {
             case Query.CheckGossipPort _ -> gossipPortOpen;
             case Query.ListGossipPeers _ -> new ApiReply.Ok<>(gossipPeers);
+            case Query.ListOverlayNetworks _ -> new ApiReply.Ok<>(List.of());
             case Query.FindReachableNodes _ -> reachableNodes;
             case Query.ProbeGossipPort(String address) -> reachableNodes.contains(address.replace("10.0.0.", "m"));
             case Query.ListUpToDateTasks _ ->
