@@ -127,7 +127,7 @@ class ServiceChecksTest {
         publish("tcp");
 
         assertThat(healthAfterSeconds(STARTUP_SECONDS))
-                .isEqualTo("port 8080 of web on host1 accepts connections, but passes none on");
+                .isEqualTo("port 8080 of web on host1 accepts connections, but forwards none");
     }
 
     @Test

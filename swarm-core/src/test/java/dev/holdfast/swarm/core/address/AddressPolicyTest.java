@@ -933,8 +933,8 @@ class AddressPolicyTest {
             assertThat(a.assessment().explanation()).isEqualTo("Docker's firewall rules are missing for port 80");
             assertThat(findings())
                     .containsExactly("error: Docker's firewall rules are missing on host1."
-                            + " Details: port 80 of web on host1 accepts connections, but passes none on."
-                            + " | sudo systemctl restart docker   # on host1, and after each reload of its firewall");
+                            + " Details: port 80 of web on host1 accepts connections, but forwards none."
+                            + " | sudo systemctl restart docker   # on host1; this restarts its containers");
         }
 
         @Test
@@ -1004,7 +1004,7 @@ class AddressPolicyTest {
                     .containsExactly(
                             "error: Connections to web fail on every host."
                                     + " Details: port 80 of web on host1 does not answer; port 80 of web on host2 does not answer;"
-                                    + " port 80 of web on host3 does not answer. | sudo sysctl net.ipv4.ip_forward   # there: it must be 1");
+                                    + " port 80 of web on host3 does not answer. | sudo sysctl net.ipv4.ip_forward   # on each affected host; must be 1");
 
             nodes.forEach(node -> node.openPorts = ALL_PORTS);
             runSeconds(PROPAGATION_SECONDS);
@@ -1044,7 +1044,7 @@ class AddressPolicyTest {
             assertThat(findings())
                     .containsExactly(
                             "note: web publishes a port on which it does not listen. Details: port 443 refuses connections, while another port answers."
-                                    + " | docker service update --publish-rm TARGET_PORT web   # if that is intended; with its mode, as you published it");
+                                    + " | docker service update --publish-rm TARGET_PORT web   # if the port is not needed");
 
             nodes.forEach(node -> node.openPorts = NO_PORTS);
             runSeconds(DOWN_SECONDS);
@@ -1121,9 +1121,9 @@ class AddressPolicyTest {
 
             assertThat(runSeconds(OVERLAY_SECONDS)).containsExactly(OUTDONE, FIT, FIT);
             assertThat(findings())
-                    .containsExactly("error: Overlay packets to or from host1 are lost."
-                            + " Seen: overlay packets between a and b are lost; overlay packets between a and c are lost. They use UDP port 4789."
-                            + " | sudo holdfast doctor   # on host1: it prints the command that lets the packets pass");
+                    .containsExactly("error: Overlay packets to or from host1 are being dropped."
+                            + " Details: overlay packets between a and b are lost; overlay packets between a and c are lost. They use UDP port 4789."
+                            + " | sudo holdfast doctor   # on host1; prints the firewall command that allows the traffic");
 
             a.overlay = OverlayOutcome.UNTESTED;
             assertThat(runSeconds(OVERLAY_SECONDS))

@@ -669,7 +669,7 @@ class NodeReturnTest {
                         .build());
 
         assertThat(comeBack().runSeconds(120).health().describeMissingTasks())
-                .containsExactly("db, starts once host4 takes tasks again");
+                .containsExactly("db will start when host4 accepts tasks again");
         assertThat(findings(FindingCode.SERVICE_DEGRADED)).isEmpty();
     }
 
