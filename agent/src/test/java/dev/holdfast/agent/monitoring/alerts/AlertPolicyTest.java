@@ -317,8 +317,8 @@ class AlertPolicyTest {
                 ENOUGH_FOR_ANY_ALERT,
                 poweredOff("c"),
                 nodeDown("c"),
-                problem(FindingCode.NO_FAULT_TOLERANCE, "swarm"),
-                problem(FindingCode.TEMPORARY_PIN, "db"),
+                problem(FindingCode.NO_FAULT_TOLERANCE, "swarm", "c"),
+                problem(FindingCode.TEMPORARY_PIN, "db", "c"),
                 problem(FindingCode.NODE_ON_HOLD, "c"));
 
         recoverAndAssertMessages(errorFrom("a", "c is down"), resolvedFrom("a"));
@@ -380,9 +380,9 @@ class AlertPolicyTest {
     @ParameterizedTest(name = "services stay down for {0} s")
     @ValueSource(ints = {150, 900})
     void namesServicesThatRepairHasNotRestoredInOneMessage(int seconds) {
-        Fault db = missingTasks("db");
-        Fault job = missingTasks("job");
-        Fault dbWaits = waitsForDataNode("db");
+        Fault db = problem(FindingCode.SERVICE_DEGRADED, "db", "a");
+        Fault job = problem(FindingCode.SERVICE_DEGRADED, "job", "b");
+        Fault dbWaits = problem(FindingCode.DATA_HOST_UNAVAILABLE, "db", "a");
         cluster.run(40, poweredOff("a", "b"), NO_LEADER);
         cluster.history("c").recordRecovery();
         cluster.run(30, poweredOff("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));

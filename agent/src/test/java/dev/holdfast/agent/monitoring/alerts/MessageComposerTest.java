@@ -50,7 +50,7 @@ class MessageComposerTest {
                         "manual",
                         "refuse",
                         "data-at-risk",
-                        lost + policyIsManual("c") + "\nc does not repair the Swarm. The reason: why." + switchOn
+                        lost + policyIsManual("c") + "\nc cannot recover the Swarm automatically. Reason: why." + switchOn
                                 + healNowOn("c")
                                 + "\nAction: Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run sudo holdfast heal now   # on c"),
                 Arguments.of(
@@ -58,20 +58,20 @@ class MessageComposerTest {
                         "wait",
                         "planned-outage",
                         lost
-                                + " Holdfast waits up to 20 s more for the other managers, and then repairs the Swarm."
+                                + " Holdfast will wait up to 20 s more for the other managers, and then force a new cluster."
                                 + switchOn
                                 + "\nAction: If clients are getting errors and the missing managers are really down, skip the wait with sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "observe",
                         "wait",
                         "hold",
-                        lost + " Holdfast will not repair it, because the policy is observe." + switchOn
+                        lost + " Holdfast will not recover it, because the policy is observe." + switchOn
                                 + "\nAction: Enable automatic recovery with sudo holdfast set policy guarded, or recover once with sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "guarded",
                         "refuse",
                         "data-at-risk",
-                        lost + "\nc does not repair the Swarm. The reason: why." + switchOn
+                        lost + "\nc cannot recover the Swarm automatically. Reason: why." + switchOn
                                 + "\nAction: Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run sudo holdfast heal now   # on c"));
     }
 
@@ -135,7 +135,7 @@ class MessageComposerTest {
 
         assertThat(message.text()).isEqualTo("""
                 c cannot reach a.
-                Action: Bring a host back into service: sudo holdfast maintenance off
+                Action: Run sudo holdfast maintenance off on one of the hosts to bring it back into service.
                 Action: Power on a, or check the network connection and that Holdfast is running.""");
     }
 

@@ -57,7 +57,7 @@ final class SimulatedCluster {
 
     private record BlockedRequests(String from, String to) implements Fault {}
 
-    private record Problem(FindingCode code, String subject, List<String> hosts) implements Fault {}
+    private record Problem(FindingCode code, String subject, List<String> hosts, List<String> failsOn) implements Fault {}
 
     SimulatedCluster() {
         HOSTS.forEach(host -> histories.put(host, new SimulatedHistory(host, () -> now)));
@@ -93,12 +93,12 @@ final class SimulatedCluster {
     }
 
     /** All hosts report a finding, whose title is the label of its code. */
-    static Fault problem(FindingCode code, String subject) {
-        return new Problem(code, subject, HOSTS);
+    static Fault problem(FindingCode code, String subject, String... failsOn) {
+        return new Problem(code, subject, HOSTS, List.of(failsOn));
     }
 
     static Fault problemOn(String host, FindingCode code, String subject) {
-        return new Problem(code, subject, List.of(host));
+        return new Problem(code, subject, List.of(host), List.of());
     }
 
     SimulatedHistory history(String host) {
@@ -191,10 +191,10 @@ final class SimulatedCluster {
     private List<Finding> findings(String host) {
         List<Finding> findings = new ArrayList<>();
         for (Fault fault : faults) {
-            if (fault instanceof Problem(FindingCode code, String subject, List<String> hosts)
+            if (fault instanceof Problem(FindingCode code, String subject, List<String> hosts, List<String> failsOn)
                     && hosts.contains(host)) {
                 findings.add(
-                        new Finding(code, subject, code.label(), "It is " + subject + ".", "Repair it.").asLocal(host));
+                        new Finding(code, subject, code.label(), "It is " + subject + ".", "Repair it.").asLocal(host).failingOn(failsOn));
             }
         }
         return findings;

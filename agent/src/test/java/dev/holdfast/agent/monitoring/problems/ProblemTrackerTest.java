@@ -134,9 +134,10 @@ class ProblemTrackerTest {
     @Test
     void givesMetricsOnlyCausesThatFire() {
         Finding cause = finding(FindingCode.NODE_DOWN, "b");
+        Finding effect = CRASH.failingOn(List.of("b"));
 
-        assertThat(run(5, cause, CRASH).forMetrics()).isEmpty();
-        assertThat(run(60, cause, CRASH).forMetrics()).extracting(Finding::code).containsExactly(cause.code());
+        assertThat(run(5, cause, effect).forMetrics()).isEmpty();
+        assertThat(run(60, cause, effect).forMetrics()).extracting(Finding::code).containsExactly(cause.code());
     }
 
     @ParameterizedTest
