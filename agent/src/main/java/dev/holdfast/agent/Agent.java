@@ -477,8 +477,9 @@ public final class Agent {
         logWarnings(e.warnings());
         List<String> faults = e.faults().stream().map(ConfigFault::message).toList();
         faults.forEach(fault -> LOG.error(LogRateLimiter.ALWAYS, "{}", fault));
-        LOG.error("Reload failed: the new configuration is invalid (errors: {}); keeping the previous"
-                + " configuration", faults.size());
+        LOG.error(
+                "Reload failed: the new configuration is invalid (errors: {}); keeping the previous" + " configuration",
+                faults.size());
         return new ReloadResult(faults, e.warnings());
     }
 
@@ -494,8 +495,9 @@ public final class Agent {
         reloadsRefused.incrementAndGet();
         configStatus = new AgentStatus.Configuration(
                 configStatus.file(), configStatus.warnings(), Optional.of(configStatus.file()));
-        LOG.error("Reload failed: the new configuration cannot be applied: {}; keeping the previous"
-                + " configuration", message);
+        LOG.error(
+                "Reload failed: the new configuration cannot be applied: {}; keeping the previous" + " configuration",
+                message);
         return new ReloadResult(List.of(message), List.of());
     }
 

@@ -114,7 +114,8 @@ final class VrrpEventDispatcher implements EngineListener {
         return trackers.effectsOn(instance).stream()
                 .filter(VrrpEventDispatcher::isFailing)
                 .map(TrackerEffect::tracker)
-                .map(tracker -> "the check " + tracker.name() + " is failing" + TextFormat.parenthesized(tracker.detail()))
+                .map(tracker ->
+                        "the check " + tracker.name() + " is failing" + TextFormat.parenthesized(tracker.detail()))
                 .toList();
     }
 
@@ -145,7 +146,10 @@ final class VrrpEventDispatcher implements EngineListener {
     @Override
     public void rejected(String instance, RejectReason reason, String detail) {
         LOG.warn(
-                "({}) Rejected an advertisement: {}{}", instance, reason.label(), detail.isEmpty() ? "" : ": " + detail);
+                "({}) Rejected an advertisement: {}{}",
+                instance,
+                reason.label(),
+                detail.isEmpty() ? "" : ": " + detail);
     }
 
     @Override
@@ -155,7 +159,11 @@ final class VrrpEventDispatcher implements EngineListener {
 
     @Override
     public void vipConflictEnded(InstanceSpec instance, VipConflict conflict) {
-        LOG.info("({}) VIP conflict resolved: {} is no longer in use by {}", instance.name(), conflict.address(), conflict.mac());
+        LOG.info(
+                "({}) VIP conflict resolved: {} is no longer in use by {}",
+                instance.name(),
+                conflict.address(),
+                conflict.mac());
     }
 
     @Override

@@ -507,8 +507,9 @@ class AgentTest {
         Path state = folder.resolve("state");
         assertThatThrownBy(() -> launch(folder.resolve("other")))
                 .isInstanceOf(StartupException.class)
-                .hasMessage("another agent is running with the state-dir " + state
-                        + ". Stop the other agent first, because a host needs either the package or the container, not both");
+                .hasMessage(
+                        "another agent is running with the state-dir " + state
+                                + ". Stop the other agent first, because a host needs either the package or the container, not both");
         // Stopping the first agent releases the lock.
         agent.stop();
         agent = launch(folder.resolve("other"));

@@ -122,7 +122,8 @@ class HandoverHandlerTest {
 
         assertThat(handOver("VI_1")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString())
-                .startsWith("holdfast: VI_1: this host is in state BACKUP, not MASTER, so there is nothing to hand over");
+                .startsWith(
+                        "holdfast: VI_1: this host is in state BACKUP, not MASTER, so there is nothing to hand over");
     }
 
     @Test

@@ -93,8 +93,7 @@ final class AddressSection {
             List<String> words = line.words();
             Optional<String> fault = whySkipped(line.keyword(), words);
             if (fault.isPresent()) {
-                diagnostics.warnSurprise(
-                        source, line.keyword() + " is ignored, as in keepalived: " + fault.get());
+                diagnostics.warnSurprise(source, line.keyword() + " is ignored, as in keepalived: " + fault.get());
                 continue;
             }
             Map<String, String> options = new LinkedHashMap<>();

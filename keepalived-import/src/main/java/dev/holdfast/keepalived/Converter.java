@@ -184,7 +184,8 @@ final class Converter implements TrackerAndRuleLookup {
             diagnostics.notCarried(
                     statement.at(),
                     keyword,
-                    "the name \"" + original + "\" is changed to " + name + ", which is also the name that hooks receive");
+                    "the name \"" + original + "\" is changed to " + name
+                            + ", which is also the name that hooks receive");
         }
         return Optional.of(name);
     }
@@ -221,7 +222,8 @@ final class Converter implements TrackerAndRuleLookup {
                     if (fifo.isEmpty()) {
                         fifo = values.string(statement, label);
                     } else {
-                        diagnostics.notCarried(statement.at(), label, "only one FIFO is supported, so vrrp_notify_fifo is used");
+                        diagnostics.notCarried(
+                                statement.at(), label, "only one FIFO is supported, so vrrp_notify_fifo is used");
                     }
                 }
                 case "router_id" -> {
@@ -330,7 +332,8 @@ final class Converter implements TrackerAndRuleLookup {
                         .forEach(group -> group.clearWeights(name + " has priority 255, which never changes"));
                 instance.ignoreWeights("it has a weight, but priority 255 never changes");
             } else if (groups.values().stream().anyMatch(group -> group.ignoresWeightsOf(name))) {
-                instance.ignoreWeights("it has a weight, but weights in a sync group require sync_group_tracking_weight");
+                instance.ignoreWeights(
+                        "it has a weight, but weights in a sync group require sync_group_tracking_weight");
             }
         });
         HoconWriter writer = new HoconWriter();
@@ -363,8 +366,7 @@ final class Converter implements TrackerAndRuleLookup {
             writer.close();
         });
         writer.close();
-        writer.comment(
-                "Swarm self-healing is enabled by default, with the guarded policy. To disable it, set:");
+        writer.comment("Swarm self-healing is enabled by default, with the guarded policy. To disable it, set:");
         writer.comment("swarm.enabled = false");
         writer.close();
         return writer;

@@ -75,7 +75,8 @@ final class HmacSection {
         if (settings.containsKey("active-key")) {
             return true;
         }
-        diagnostics.notCarried(source, "is ignored without an active_key, as in keepalived, so advertisements are not signed");
+        diagnostics.notCarried(
+                source, "is ignored without an active_key, as in keepalived, so advertisements are not signed");
         return false;
     }
 

@@ -123,7 +123,11 @@ final class IncludeFiles {
         }
         if (includeStack.contains(real)) {
             diagnostics.fault(
-                    FaultReason.MALFORMED, at, keyword, path.toString(), "a file that does not include itself, directly or indirectly");
+                    FaultReason.MALFORMED,
+                    at,
+                    keyword,
+                    path.toString(),
+                    "a file that does not include itself, directly or indirectly");
             return;
         }
         if (includeStack.size() > MAX_DEPTH || ++files > MAX_FILES) {

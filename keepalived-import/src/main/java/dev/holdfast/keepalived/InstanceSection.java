@@ -335,7 +335,8 @@ final class InstanceSection extends NamedSection {
         settings.remove("version");
         if (strict) {
             diagnostics.warnSurprise(
-                    version.source(), "2 is treated as 3, as in keepalived: strict mode does not allow version 2 over IPv6");
+                    version.source(),
+                    "2 is treated as 3, as in keepalived: strict mode does not allow version 2 over IPv6");
         } else {
             diagnostics.fault(
                     FaultReason.CONFLICT,
@@ -384,7 +385,10 @@ final class InstanceSection extends NamedSection {
                     WarningReason.ROUNDED,
                     advertSource.position(),
                     advertSource.label(),
-                    "VRRPv" + (isV3 ? "3 supports hundredths of a second, up to 40.95 s" : "2 supports only whole seconds")
+                    "VRRPv"
+                            + (isV3
+                                    ? "3 supports hundredths of a second, up to 40.95 s"
+                                    : "2 supports only whole seconds")
                             + "; rounded to "
                             + ValueParser.time(Duration.ofNanos(rounded), advertSource)
                                     .rendered());
@@ -396,11 +400,13 @@ final class InstanceSection extends NamedSection {
     private void applyStrictMode(ProtocolOptions globalProtocol) {
         protocol.applyStrictMode(globalProtocol, header);
         if (authentication != null && hmac == null) {
-            diagnostics.notCarried(authentication, "strict mode does not allow authentication, and keepalived ignores it too");
+            diagnostics.notCarried(
+                    authentication, "strict mode does not allow authentication, and keepalived ignores it too");
         }
         Item delay = settings.remove("preempt-delay");
         if (delay != null) {
-            diagnostics.notCarried(delay.source(), "strict mode does not allow a preemption delay, and keepalived resets it too");
+            diagnostics.notCarried(
+                    delay.source(), "strict mode does not allow a preemption delay, and keepalived resets it too");
         }
         Item state = settings.get("initial-state");
         Item priority = settings.get("priority");

@@ -76,7 +76,9 @@ final class RoutingSection {
             }
             if (word.equals("no_track")) {
                 diagnostics.notCarried(
-                        line.at(), label, "no_track is not supported: a " + kind + " that disappears is always restored");
+                        line.at(),
+                        label,
+                        "no_track is not supported: a " + kind + " that disappears is always restored");
             } else if (word.equals("append")) {
                 diagnostics.notCarried(
                         line.at(), label, "append is not supported: the " + kind + " is inserted before existing ones");

@@ -48,7 +48,8 @@ final class ShellCommandConverter {
                     WarningReason.SHELL_SCRIPT,
                     at,
                     label,
-                    "the command uses shell operators, so it is run with " + shell + " -c; keepalived 2 passes them as arguments instead, so test the command");
+                    "the command uses shell operators, so it is run with " + shell
+                            + " -c; keepalived 2 passes them as arguments instead, so test the command");
             argv.addAll(List.of(shell, "-c", line));
         } else {
             if (words.getFirst().indexOf('/') < 0) {

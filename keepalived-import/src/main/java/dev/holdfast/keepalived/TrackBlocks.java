@@ -80,7 +80,8 @@ final class TrackBlocks {
             }
             diagnostics.warnSurprise(
                     reference.source(),
-                    reference.name() + " is tracked without a weight, as in keepalived, so its failure causes FAULT: " + why);
+                    reference.name() + " is tracked without a weight, as in keepalived, so its failure causes FAULT: "
+                            + why);
             return new Reference(reference.name(), Optional.of("0"), reference.reverse(), reference.source());
         });
     }

@@ -172,8 +172,7 @@ final class TransportOptions {
         if (source != null && !isLiteral(source.rendered().replace("\"", ""), family)) {
             diagnostics.warnSurprise(
                     source.source(),
-                    source.rendered()
-                            + " is ignored, as in keepalived: it is not an IP address of the same family");
+                    source.rendered() + " is ignored, as in keepalived: it is not an IP address of the same family");
             source = null;
         }
         group = group(diagnostics, Optional.ofNullable(group), family).orElse(null);
@@ -197,8 +196,10 @@ final class TransportOptions {
         }
         warnIfSet(ttl, "without unicast_peer, advertisements are sent by multicast with a TTL of 255");
         if (source != null && source.source().label().endsWith("unicast_src_ip")) {
-            warnIfSet(source, "without unicast_peer, advertisements are sent by multicast from this address, as in"
-                    + " keepalived");
+            warnIfSet(
+                    source,
+                    "without unicast_peer, advertisements are sent by multicast from this address, as in"
+                            + " keepalived");
         }
         if (group == null) {
             group = globalGroup.orElse(null);

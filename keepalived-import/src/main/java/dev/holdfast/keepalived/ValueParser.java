@@ -142,12 +142,11 @@ final class ValueParser {
         }
         Optional<String> word = verbatim(statement, label);
         if (word.filter(text -> TRUE.contains(text) || FALSE.contains(text)).isEmpty()) {
-            word.ifPresent(
-                    text -> diagnostics.warnSurprise(
-                            source,
-                            text
-                                    + " is ignored along with its keyword, as in keepalived, which accepts true, on,"
-                                    + " yes, false, off and no"));
+            word.ifPresent(text -> diagnostics.warnSurprise(
+                    source,
+                    text
+                            + " is ignored along with its keyword, as in keepalived, which accepts true, on,"
+                            + " yes, false, off and no"));
             return Optional.empty();
         }
         return word.map(text -> new Item(Boolean.toString(TRUE.contains(text)), source));

@@ -171,8 +171,9 @@ class ImporterGroupsTest {
                 .isFalse();
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
-                .anyMatch(message -> message.startsWith(
-                        "k.conf:16: global_defs: vrrp_notify_priority_changes: maybe is ignored along with its keyword"));
+                .anyMatch(
+                        message -> message.startsWith(
+                                "k.conf:16: global_defs: vrrp_notify_priority_changes: maybe is ignored along with its keyword"));
     }
 
     /** As observed with keepalived 2.2.7: in a group member, a file's default weight of 1 is treated as 0. */

@@ -178,7 +178,8 @@ class ImporterLeniencyTest {
                 .isEmpty();
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
-                .anyMatch(message -> message.contains("load cannot move 10.0.0.70 away from this host, as in keepalived"));
+                .anyMatch(message ->
+                        message.contains("load cannot move 10.0.0.70 away from this host, as in keepalived"));
     }
 
     @ParameterizedTest

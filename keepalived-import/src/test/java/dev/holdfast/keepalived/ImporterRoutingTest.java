@@ -88,9 +88,14 @@ class ImporterRoutingTest {
                 arguments("virtual_routes {\n10.1.0.0/16 via 10.0.0.1 mtu lock 1400\n}", "lock is not supported", 1),
                 arguments("virtual_routes {\n10.1.0.0/16 via 10.0.0.1 append\n}", "append is not supported", 1),
                 arguments("virtual_routes {\n10.1.0.0/16 via 10.0.0.2 proto static\n}", "ignored: proto is not", 0),
-                arguments("virtual_routes {\n10.1.0.0/16 via 10.0.0.1 table blue\n}", "ignored: table: expected a number", 0),
                 arguments(
-                        "virtual_rules {\nfrom 10.1.0.0/16 table 1 goto 40\n}", "ignored: goto is not a supported option", 0),
+                        "virtual_routes {\n10.1.0.0/16 via 10.0.0.1 table blue\n}",
+                        "ignored: table: expected a number",
+                        0),
+                arguments(
+                        "virtual_rules {\nfrom 10.1.0.0/16 table 1 goto 40\n}",
+                        "ignored: goto is not a supported option",
+                        0),
                 arguments("virtual_rules {\nfrom 10.1.0.0/16 table 1 realms 3/4\n}", "the option realms", 1),
                 arguments("virtual_rules {\nfrom 10.1.0.0/16 table 1 no_track\n}", "no_track is not supported", 1));
     }

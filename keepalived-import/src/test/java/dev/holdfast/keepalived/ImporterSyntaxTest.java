@@ -127,10 +127,9 @@ class ImporterSyntaxTest {
                 .extracting(ConfigWarning::message)
                 .singleElement()
                 .asString()
-                .isEqualTo(
-                        included
-                                + ":6: vrrp_instance VI_1: prioritty: is not a known keyword and is ignored; did you"
-                                + " mean priority?");
+                .isEqualTo(included
+                        + ":6: vrrp_instance VI_1: prioritty: is not a known keyword and is ignored; did you"
+                        + " mean priority?");
     }
 
     @Test

@@ -43,7 +43,10 @@ public final class AlertReceiver {
                         body.path("level").asText().equals("error"),
                         body.path("text").asText(),
                         body.path("firing").valueStream().map(JsonNode::asText).toList(),
-                        body.path("resolved").valueStream().map(JsonNode::asText).toList()));
+                        body.path("resolved")
+                                .valueStream()
+                                .map(JsonNode::asText)
+                                .toList()));
                 exchange.sendResponseHeaders(200, -1);
             }
         }));

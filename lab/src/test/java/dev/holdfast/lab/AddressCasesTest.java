@@ -187,10 +187,9 @@ class AddressCasesTest {
                 + " priority = AS_IN_VI_1, addresses = [\"10.78.0.53\"], track.swarm = auto, preempt = false }";
 
         assertThat(agent.tryCommand("address", "allow", "10.78.0.53").err().strip())
-                .endsWith(
-                        "other-network: 10.78.0.53 is not a host address in the subnet of any configured VIP. To use"
-                                + " another subnet, add an instance to the configuration of each host,"
-                                + " and run sudo holdfast reload: " + line);
+                .endsWith("other-network: 10.78.0.53 is not a host address in the subnet of any configured VIP. To use"
+                        + " another subnet, add an instance to the configuration of each host,"
+                        + " and run sudo holdfast reload: " + line);
 
         Files.writeString(
                 host.folder().resolve("holdfast.conf"),

@@ -90,7 +90,8 @@ class AgentTest {
         assertThat(agent.metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_1", "to", "MASTER"))
                 .isOne();
         double sent = agent.metric("holdfast_vrrp_advertisements_sent_total");
-        Await.until("adverts to be counted", LIMIT, () -> agent.metric("holdfast_vrrp_advertisements_sent_total") > sent);
+        Await.until(
+                "adverts to be counted", LIMIT, () -> agent.metric("holdfast_vrrp_advertisements_sent_total") > sent);
     }
 
     @Test

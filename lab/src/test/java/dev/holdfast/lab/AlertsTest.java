@@ -152,7 +152,8 @@ class AlertsTest {
         a.host().exec("chmod", "644", FILE);
         assertThat(a.tryCommand("reload").orThrow().err()).contains("chmod 600").doesNotContain(SECRET);
         assertThat(a.tryCommand("alerts", "test").orThrow().err()).contains("Alerts are not set on b");
-        assertThat(ntfy.messages("test")).containsExactly("Notifications from a reach this receiver. No action is needed.");
+        assertThat(ntfy.messages("test"))
+                .containsExactly("Notifications from a reach this receiver. No action is needed.");
         lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
         assertThat(b.command("status", "--check")).contains("Alerts are not set on b");
 
@@ -173,7 +174,8 @@ class AlertsTest {
         assertThat(untrusted.exit()).isOne();
         assertThat(untrusted.err()).contains("[tls]");
         Await.until("the problem", SOON, () -> b.problems().contains("alerts-failing"));
-        assertThat(b.metric("holdfast_notifications_total", "result", "failure")).isPositive();
+        assertThat(b.metric("holdfast_notifications_total", "result", "failure"))
+                .isPositive();
         for (AgentProcess agent : List.of(a, b)) {
             assertThat(untrusted.err() + agent.log() + agent.cluster() + agent.metrics())
                     .doesNotContain(SECRET);

@@ -114,7 +114,8 @@ class AttackTest {
                 times(8, () -> {
                     stranger.handshakes(address, SECRET, NEW_NAME);
                     stranger.handshakes(address, SECRET, NESTED);
-                    stranger.handshakes(address, SECRET, "{\"type\":\"Status\",\"body\":{\"brief\":false,\"services\":false}}");
+                    stranger.handshakes(
+                            address, SECRET, "{\"type\":\"Status\",\"body\":{\"brief\":false,\"services\":false}}");
                     stranger.handshakes(address, SECRET, "[".repeat(60_000));
                     stranger.handshakes(address, SECRET, "{\"type\":\"Inventory\",\"body\":{}}");
                 });

@@ -197,8 +197,8 @@ class ContainerStoryTest {
         // A force may come before any poll has seen the lost quorum.
         List<String> kinds = events.findValuesAsText("kind");
         assertThat(Collections.frequency(kinds, "quorum-back")).isEqualTo(Collections.frequency(kinds, "quorum-lost"));
-        Matcher told =
-                Pattern.compile("b is reachable again after (\\d+) min(?: (\\d+) s)?").matcher(events.toString());
+        Matcher told = Pattern.compile("b is reachable again after (\\d+) min(?: (\\d+) s)?")
+                .matcher(events.toString());
         assertThat(told.find()).isTrue();
         assertThat(Duration.parse("PT%sM%sS".formatted(told.group(1), Objects.requireNonNullElse(told.group(2), "0"))))
                 .isCloseTo(absence, Duration.ofSeconds(45));

@@ -128,7 +128,9 @@ class DebianPackageTest {
         Await.until(
                 "systemctl status to say what is next",
                 SOON,
-                () -> debian.run("systemctl", "status", UNIT).out().contains("To create a cluster, run: sudo holdfast init\n"));
+                () -> debian.run("systemctl", "status", UNIT)
+                        .out()
+                        .contains("To create a cluster, run: sudo holdfast init\n"));
         assertThat(debian.run("systemctl", "is-enabled", UNIT).out()).isEqualTo("enabled\n");
         assertThat(debian.property(UNIT, "ActiveState")).isEqualTo("inactive");
         assertThat(debian.property(UNIT, "NRestarts")).isEqualTo("0");
@@ -212,7 +214,8 @@ class DebianPackageTest {
         assertThat(policies.lines()).as("the policies of all threads").contains("2");
         assertThat(journal(debian, "warning").lines())
                 .isNotEmpty()
-                .allSatisfy(line -> assertThat(line).containsAnyOf("slow", "To create a cluster, run: sudo holdfast init"));
+                .allSatisfy(
+                        line -> assertThat(line).containsAnyOf("slow", "To create a cluster, run: sudo holdfast init"));
         // Only the agent can read the credential.
         systemctl(debian, "reload");
         // The journal has a time for each line; another one in the line would only be in the way.
@@ -435,7 +438,8 @@ class DebianPackageTest {
                 """).orThrow();
         lab.awaitSoleHolder(debian.host(), Router.VIP, SOON);
 
-        assertThat(debian.run("dpkg", "--purge", "holdfast").orThrow().err()).contains("a Holdfast agent is still running");
+        assertThat(debian.run("dpkg", "--purge", "holdfast").orThrow().err())
+                .contains("a Holdfast agent is still running");
 
         debian.run("ls", CONFIG, "/var/lib/holdfast").orThrow();
     }

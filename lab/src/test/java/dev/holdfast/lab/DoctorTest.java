@@ -57,7 +57,8 @@ class DoctorTest {
                 .as(output.err())
                 .startsWith("No problems found")
                 .contains(
-                        "Not tested: traffic between the hosts (the agent is not running)", "add --verbose to print the commands")
+                        "Not tested: traffic between the hosts (the agent is not running)",
+                        "add --verbose to print the commands")
                 .doesNotContain("ufw allow");
         assertThat(output.exit()).isZero();
     }

@@ -119,8 +119,7 @@ enum Fault {
                 awaitLogged(
                         routers.first(),
                         said,
-                        "\\(%s\\) failed to send an advertisement on eth0: EPERM.*firewall"
-                                .formatted(instance));
+                        "\\(%s\\) failed to send an advertisement on eth0: EPERM.*firewall".formatted(instance));
             }
             Instant restored = Instant.now();
             Firewall.open(routers.first().host());
@@ -244,8 +243,7 @@ enum Fault {
             int said = printed(routers.first());
             TinyDisk.fill(agent);
             Instant restored = unplugAndPlug(routers);
-            awaitLogged(
-                    routers.first(), said, "run/state, so it is out of date: No space left on device");
+            awaitLogged(routers.first(), said, "run/state, so it is out of date: No space left on device");
             routers.assertStableSince(restored);
             TinyDisk.free(agent);
             awaitLogged(routers.first(), said, "run/state is writable again");
@@ -262,8 +260,7 @@ enum Fault {
             try {
                 Instant restored = unplugAndPlug(routers);
                 routers.awaitHolders(Set.of(routers.first()));
-                awaitLogged(
-                        routers.first(), said, "run/state, so it is out of date: Too many open files");
+                awaitLogged(routers.first(), said, "run/state, so it is out of date: Too many open files");
                 Descriptors.restore(agent);
                 awaitLogged(routers.first(), said, "run/state is writable again");
                 return restored;
@@ -302,8 +299,7 @@ enum Fault {
             Descriptors.leaveNone(agent);
             try {
                 host.restoreLink();
-                awaitLogged(
-                        routers.first(), said, "\\(VI_6\\) .*interface eth0: cannot open a raw socket: EMFILE");
+                awaitLogged(routers.first(), said, "\\(VI_6\\) .*interface eth0: cannot open a raw socket: EMFILE");
                 routers.assertHeldBy(Set.of(routers.second()), RouterPair.LIFETIME);
                 // Nothing happens to the host from now on that could make the agent look again.
             } finally {

@@ -47,7 +47,8 @@ class HandMadeContainerTest {
     void refusesSwarmTaskAndNamesMissingFlags(Lab lab) throws IOException {
         Dockerd engine = engine(lab);
         String line = ContainerImage.readmeLine(engine);
-        String works = " [container-misconfigured]\nStart the container on each host like this: " + ContainerImage.documentedLine();
+        String works = " [container-misconfigured]\nStart the container on each host like this: "
+                + ContainerImage.documentedLine();
 
         on(
                 engine,
@@ -62,15 +63,17 @@ class HandMadeContainerTest {
 
         for (String start : List.of(line, line.replaceFirst(SOCKET, ""))) {
             assertThat(runOnce(engine, start.replace("--network host", "")))
-                    .isEqualTo("error: The container lacks --network host. Holdfast needs it to manage the host's interfaces." + works
-                            + "\n2");
+                    .isEqualTo(
+                            "error: The container lacks --network host. Holdfast needs it to manage the host's interfaces."
+                                    + works + "\n2");
         }
         assertThat(runOnce(engine, line.replace("--privileged", "")))
                 .isEqualTo("error: The container lacks --privileged, or --cap-add NET_ADMIN. It must also run as root."
                         + works + "\n2");
         assertThat(runOnce(engine, line.replace("--privileged", "--privileged --read-only")))
-                .isEqualTo("error: The container cannot write to /run/holdfast. If you use --read-only, also add --tmpfs /run."
-                        + works + "\n2");
+                .isEqualTo(
+                        "error: The container cannot write to /run/holdfast. If you use --read-only, also add --tmpfs /run."
+                                + works + "\n2");
         for (String command : List.of("init --yes --vip ", "join --token-file - ")) {
             assertThat(runOnce(engine, "docker run --rm --network host holdfast " + command + VIP))
                     .isEqualTo(

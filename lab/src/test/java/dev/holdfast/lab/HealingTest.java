@@ -195,7 +195,8 @@ class HealingTest {
                 "the forecast",
                 LIMIT,
                 () -> worker.tryCommand("whatif", "--lose", "a").out().contains("b forces a new cluster"));
-        assertThat(worker.command("whatif", "--lose", "a,gateway")).contains("b does not recover the quorum", "witness-unreachable");
+        assertThat(worker.command("whatif", "--lose", "a,gateway"))
+                .contains("b does not recover the quorum", "witness-unreachable");
 
         engines.getFirst().host().link().cut();
         Await.until("b to lead", LIMIT, () -> Swarm.leads(left));

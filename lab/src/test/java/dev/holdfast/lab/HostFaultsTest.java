@@ -94,7 +94,8 @@ class HostFaultsTest {
         Await.until(
                 "refusals to be counted",
                 LIMIT,
-                () -> agent.metric("holdfast_vrrp_rejected_total") + agent.metric("holdfast_vrrp_unmatched_packets_total")
+                () -> agent.metric("holdfast_vrrp_rejected_total")
+                                + agent.metric("holdfast_vrrp_unmatched_packets_total")
                         >= packets * 0.95);
         for (String reason : List.of("ttl", "version", "type", "length")) {
             assertThat(agent.metric("holdfast_vrrp_rejected_total", "reason", reason))

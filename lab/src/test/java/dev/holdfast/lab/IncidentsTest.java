@@ -45,11 +45,15 @@ class IncidentsTest {
         master.link().plug();
         awaitResolved();
 
-        assertThat(messages).extracting(Message::title).containsExactly("m1 is down", RESOLVED + "m1 is reachable again");
+        assertThat(messages)
+                .extracting(Message::title)
+                .containsExactly("m1 is down", RESOLVED + "m1 is reachable again");
         assertThat(messages.getFirst().text())
                 .contains(AgentCluster.VIP + " failed over to m2", "Power on m1")
                 .doesNotContain("quorum");
-        assertThat(messages.getLast().text()).contains("m1 is reachable again after").doesNotContain("failed over");
+        assertThat(messages.getLast().text())
+                .contains("m1 is reachable again after")
+                .doesNotContain("failed over");
         // The return of a manager may cause a real election, so only the time of the cut counts.
         String duringTheCut = history().split("host-back", -1)[0];
         assertThat(duringTheCut).containsOnlyOnce("host-lost").doesNotContain("quorum-lost");
@@ -150,7 +154,10 @@ class IncidentsTest {
 
         assertThat(messages).hasSize(1);
         assertThat(messages.getFirst().text())
-                .contains("m1 is reachable again after 1 min", "m2 is reachable again after 1 min", "m3 is reachable again after 1 min");
+                .contains(
+                        "m1 is reachable again after 1 min",
+                        "m2 is reachable again after 1 min",
+                        "m3 is reachable again after 1 min");
     }
 
     @Test

@@ -53,7 +53,8 @@ class InitTest {
         assertRefused(init(b, Router.VIP), "sudo holdfast join " + Router.VIP);
         assertThat(b.read(FILE)).isEmpty();
         assertRefused(init(a, Router.VIP), "--force");
-        assertRefused(init(a, Router.VIP, "--force"), "Holdfast is already running on this host and owns " + Router.VIP);
+        assertRefused(
+                init(a, Router.VIP, "--force"), "Holdfast is already running on this host and owns " + Router.VIP);
         // For another address the usual id is taken.
         assertDone(init(b, "10.77.0.200"));
         assertThat(b.read(FILE)).contains("virtual-router-id = 52");

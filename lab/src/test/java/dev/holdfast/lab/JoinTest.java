@@ -458,7 +458,8 @@ class JoinTest {
         FakeClock.set(second, Duration.ofDays(-400));
         String token = a.command("token");
         assertThat(a.command("token")).isEqualTo(token);
-        assertThat(join(second, first.address(), token).orThrow().out()).contains("priority 100. Kept", "Configuration reloaded");
+        assertThat(join(second, first.address(), token).orThrow().out())
+                .contains("priority 100. Kept", "Configuration reloaded");
         assertAlwaysBackup(a, b);
         assertThat(a.tryCommand("status").out()).contains("advertisements-unsigned", "holdfast sign");
         assertThat(a.tryCommand("sign", "--yes").err()).contains("not-joined: " + third.address());

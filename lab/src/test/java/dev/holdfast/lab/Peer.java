@@ -111,7 +111,9 @@ abstract sealed class Peer {
         void awaitBackup() {
             agent().awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
             Await.until(
-                    host + " to take adverts", LIMIT, () -> agent().metric("holdfast_vrrp_advertisements_received_total") > 0);
+                    host + " to take adverts",
+                    LIMIT,
+                    () -> agent().metric("holdfast_vrrp_advertisements_received_total") > 0);
         }
     }
 

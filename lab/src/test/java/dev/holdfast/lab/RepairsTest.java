@@ -72,8 +72,9 @@ class RepairsTest {
                     Dockerd healer = trial.manager(1);
                     List<Dockerd> lost = trial.managersBut(List.of(healer));
                     trial.managers()
-                            .forEach(engine ->
-                                    trial.agent(engine).process().awaitLine("the services passed the task and port checks", REPAIR));
+                            .forEach(engine -> trial.agent(engine)
+                                    .process()
+                                    .awaitLine("the services passed the task and port checks", REPAIR));
                     for (Dockerd engine : lost) {
                         trial.agent(engine).close();
                         engine.kill();

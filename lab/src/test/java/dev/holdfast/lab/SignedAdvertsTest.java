@@ -164,7 +164,9 @@ class SignedAdvertsTest {
         lab.awaitSoleHolder(b, Router.VIP, LIMIT);
         double heard = last.metric("holdfast_vrrp_advertisements_received_total");
         Await.until(
-                "adverts of keepalived", LIMIT, () -> last.metric("holdfast_vrrp_advertisements_received_total") > heard + 2);
+                "adverts of keepalived",
+                LIMIT,
+                () -> last.metric("holdfast_vrrp_advertisements_received_total") > heard + 2);
 
         assertThat(last.metric("holdfast_vrrp_rejected_total")).isZero();
         assertThat(last.metric("holdfast_vrrp_transitions_total", "to", "MASTER"))

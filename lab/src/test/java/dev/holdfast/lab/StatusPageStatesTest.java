@@ -120,7 +120,10 @@ class StatusPageStatesTest {
                 }
             }
             browser.open("http://127.0.0.1:" + address.getPort() + "/runbooks#host-unreachable");
-            Await.until("the runbook to be shown", SOON, () -> browser.text(":target").equals("host-unreachable"));
+            Await.until(
+                    "the runbook to be shown",
+                    SOON,
+                    () -> browser.text(":target").equals("host-unreachable"));
             assertThat(browser.complaints()).isEmpty();
         }
     }

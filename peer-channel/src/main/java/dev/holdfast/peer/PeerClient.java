@@ -237,8 +237,7 @@ final class PeerClient implements AutoCloseable {
             switch (connectionsByName.claim(peer, this)) {
                 case NAME_CONFLICT ->
                     throw new RefusedException(
-                            PeerRefusal.NAME_TAKEN,
-                            "an agent named " + peer.name() + " is already connected");
+                            PeerRefusal.NAME_TAKEN, "an agent named " + peer.name() + " is already connected");
                 case ALREADY_CONNECTED -> {
                     name = peer.name();
                     failure = null;
@@ -332,7 +331,8 @@ final class PeerClient implements AutoCloseable {
                 // The host or the route is down. The kernel would need 15 minutes to notice.
                 current.close();
             }
-            return new ChannelResponse.Failure(PeerRefusal.TOO_SLOW, "no response within " + timeout.toMillis() + " ms");
+            return new ChannelResponse.Failure(
+                    PeerRefusal.TOO_SLOW, "no response within " + timeout.toMillis() + " ms");
         } catch (RefusedException e) {
             return new ChannelResponse.Failure(e.refusal(), e.detail());
         } catch (ExecutionException e) {

@@ -51,8 +51,9 @@ record AlertsTestCommand(Output output) implements Subcommand {
                 .filter(AlertsTestCommand::isUntestedAlertProblem)
                 .forEach(finding -> output.err().println("warning: " + finding.text()));
         if (cluster.peers().isEmpty()) {
-            output.err().println("warning: no other host has joined the cluster, so"
-                    + " you will not be alerted if this host fails");
+            output.err()
+                    .println("warning: no other host has joined the cluster, so"
+                            + " you will not be alerted if this host fails");
         }
         return exitCode;
     }

@@ -68,7 +68,9 @@ record CheckCommand(Output output) implements Subcommand {
     public ExitCode run(ParseResult parsed) throws ConfigException {
         Path file = parsed.matchedPositionalValue(0, ConfigFileOptions.file(parsed));
         if (parsed.hasMatchedPositional(0) && ConfigFileOptions.isFileSpecified(parsed)) {
-            throw new ParameterException(parsed.commandSpec().commandLine(), "specify the file either as an argument or with an option, not both");
+            throw new ParameterException(
+                    parsed.commandSpec().commandLine(),
+                    "specify the file either as an argument or with an option, not both");
         }
         LoadedConfig loaded = parsed.hasMatchedPositional(0)
                 ? ConfigLoader.loadForCheck(file)

@@ -43,7 +43,9 @@ record DroppedCommand(Output output) implements Subcommand {
         Optional<String> name = CommonOptions.optionalArgument(parsed);
         if (parsed.hasMatchedOption("--dismiss")) {
             if (name.isPresent()) {
-                throw new ParameterException(parsed.commandSpec().commandLine(), "--dismiss applies to all changes, and cannot be combined with a name");
+                throw new ParameterException(
+                        parsed.commandSpec().commandLine(),
+                        "--dismiss applies to all changes, and cannot be combined with a name");
             }
             return dismiss(agent);
         }
@@ -51,8 +53,10 @@ record DroppedCommand(Output output) implements Subcommand {
                 .filter(change -> name.isEmpty() || change.name().equals(name.get()))
                 .toList();
         if (changes.isEmpty()) {
-            output.out().println("No discarded changes" + name.map(wanted -> " to " + wanted).orElse("")
-                    + " are saved on this host. If another host has any, 'holdfast status' shows which one.");
+            output.out()
+                    .println("No discarded changes"
+                            + name.map(wanted -> " to " + wanted).orElse("")
+                            + " are saved on this host. If another host has any, 'holdfast status' shows which one.");
             return name.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
         for (DroppedChange change : changes) {
@@ -70,8 +74,8 @@ record DroppedCommand(Output output) implements Subcommand {
         List<String> unreachableHosts = agent.send("dropped-dismiss", DroppedHandler.DismissResponse.class)
                 .unreachableHosts();
         if (!unreachableHosts.isEmpty()) {
-            throw new ControlException(
-                    "could not reach " + String.join(", ", unreachableHosts) + "; run this command again when all hosts are up");
+            throw new ControlException("could not reach " + String.join(", ", unreachableHosts)
+                    + "; run this command again when all hosts are up");
         }
         output.out().println("Dismissed the discarded changes on all hosts.");
         return ExitCode.DONE;

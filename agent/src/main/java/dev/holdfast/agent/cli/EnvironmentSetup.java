@@ -48,7 +48,8 @@ import picocli.CommandLine.ParseResult;
  * @param file the configuration that the agent will read
  */
 record EnvironmentSetup(Output output, Path file, Map<String, String> environment) {
-    private static final String HEADER = "# Generated from the HOLDFAST_ variables. Edits may be lost when they change. Checksum: ";
+    private static final String HEADER =
+            "# Generated from the HOLDFAST_ variables. Edits may be lost when they change. Checksum: ";
 
     /** Brings the file up to date. Returns false, and says why, if the agent must not start. */
     boolean write() throws ConfigException, InterruptedException {
@@ -94,19 +95,18 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
             findRouter(draft.check().config(), vip)
                     .map(InstanceSpec::virtualRouterId)
                     .filter(actual -> actual != id)
-                    .ifPresent(
-                            actual -> output.err()
-                                    .println(
-                                            "warning: set " + Variable.VIRTUAL_ROUTER_ID + "=" + actual
-                                                    + " on all hosts. This cluster uses that ID, which a new host"
-                                                    + " cannot discover while the other hosts are down"));
+                    .ifPresent(actual -> output.err()
+                            .println("warning: set " + Variable.VIRTUAL_ROUTER_ID + "=" + actual
+                                    + " on all hosts. This cluster uses that ID, which a new host"
+                                    + " cannot discover while the other hosts are down"));
             draft.commit();
         }
         Optional<URI> formerAlerts = previous.flatMap(config -> config.local().initialAlertUrl());
         if (formerAlerts.isPresent() && !formerAlerts.equals(alerts)) {
             output.err()
-                    .println("warning: " + Variable.ALERTS
-                            + " only sets the initial alert URL. To change it on all hosts, run: sudo holdfast set alerts URL");
+                    .println(
+                            "warning: " + Variable.ALERTS
+                                    + " only sets the initial alert URL. To change it on all hosts, run: sudo holdfast set alerts URL");
         }
     }
 
@@ -233,7 +233,8 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                 throw new InitRefusedException(
                         InitRefusal.ID_TAKEN,
                         advert.source() + " already uses virtual router ID " + id + " for other addresses. Set "
-                                + Variable.VIRTUAL_ROUTER_ID + " to a different number from 1 to 255, the same on all hosts");
+                                + Variable.VIRTUAL_ROUTER_ID
+                                + " to a different number from 1 to 255, the same on all hosts");
             }
         }
     }
@@ -244,8 +245,8 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
             String text = Files.isRegularFile(file) ? Files.readString(file) : "";
             EnvironmentSettings.names().stream()
                     .filter(name -> !environment.getOrDefault(name, "").isEmpty() && !text.contains(name))
-                    .forEach(
-                            name -> output.err().println("warning: " + name + " is ignored, because " + file + " exists"));
+                    .forEach(name ->
+                            output.err().println("warning: " + name + " is ignored, because " + file + " exists"));
             output.err().flush();
         } catch (IOException e) {
             // The loader names the fault.

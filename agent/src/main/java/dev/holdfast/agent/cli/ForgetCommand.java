@@ -52,7 +52,8 @@ record ForgetCommand(Output output) implements Subcommand {
                 ? "Some services are down because the host with their data is unavailable."
                         + " Run 'holdfast status' to see how to start them without that data.\n"
                 : "";
-        return "Removed " + host + " from the Holdfast cluster. The change will be replicated to the other hosts.\n" + removal + services;
+        return "Removed " + host + " from the Holdfast cluster. The change will be replicated to the other hosts.\n"
+                + removal + services;
     }
 
     /** Returns the Swarm's name for the host, if that is safe in a command. */

@@ -97,7 +97,8 @@ record HealNowCommand(Output output) implements Subcommand {
                             + " a network partition, this causes split-brain,")
                     .append(" and their changes from now on will be discarded.\n");
         } else {
-            text.append("\nThis host cannot force a new cluster: %s [%s]\n".formatted(preview.explanation(), preview.reason()));
+            text.append("\nThis host cannot force a new cluster: %s [%s]\n"
+                    .formatted(preview.explanation(), preview.reason()));
         }
         return text.toString();
     }
@@ -115,7 +116,8 @@ record HealNowCommand(Output output) implements Subcommand {
             }
             case FAILURE -> "the forced recovery failed: " + outcome.detail();
             case CANCELLED -> "the forced recovery was canceled: " + outcome.detail();
-            case RUNNING, UNKNOWN, INCOMPLETE -> "the result of the forced recovery is unknown; to check, run: holdfast status";
+            case RUNNING, UNKNOWN, INCOMPLETE ->
+                "the result of the forced recovery is unknown; to check, run: holdfast status";
         };
     }
 }

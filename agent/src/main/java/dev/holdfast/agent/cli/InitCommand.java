@@ -48,9 +48,8 @@ import picocli.CommandLine.ParseResult;
  */
 record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private static final Path STDOUT = Path.of("-");
-    private static final String SHARE_TOKEN_HINT =
-            "Then share the cluster token: run 'sudo holdfast token' on one"
-                    + " host, and 'sudo holdfast join THAT_HOST' on the others.";
+    private static final String SHARE_TOKEN_HINT = "Then share the cluster token: run 'sudo holdfast token' on one"
+            + " host, and 'sudo holdfast join THAT_HOST' on the others.";
     private static final String POLICY_MAY_BE_SET =
             "warning: if this host's cluster already has a policy or a witness, it keeps them. To check, run: sudo holdfast get";
     private static final Set<String> UNSUPPORTED_KEEPALIVED_BLOCKS =
@@ -128,9 +127,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             boolean hasExistingConfig = !file.equals(STDOUT) && ConfigDraft.hasSettings(file);
             boolean force = parsed.hasMatchedOption("--force");
             if (hasExistingConfig && !force) {
-                return output.reportFailure(
-                        file + " already contains a configuration; use --force to"
-                                + " overwrite it, or --output to write a different file");
+                return output.reportFailure(file + " already contains a configuration; use --force to"
+                        + " overwrite it, or --output to write a different file");
             }
             boolean canImport = !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf);
             if (canImport && confirm(parsed, "Import " + keepalivedConf + "?", /* defaultAnswer= */ true)) {
@@ -194,7 +192,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 policy,
                 imported.warnings(),
                 file,
-                "Wrote " + file + ", which applies only to this host. Run 'holdfast init' on the other hosts too.\n" + SHARE_TOKEN_HINT);
+                "Wrote " + file + ", which applies only to this host. Run 'holdfast init' on the other hosts too.\n"
+                        + SHARE_TOKEN_HINT);
         if (file.equals(STDOUT)) {
             return ExitCode.DONE;
         }
@@ -203,10 +202,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 .anyMatch(UNSUPPORTED_KEEPALIVED_BLOCKS::contains);
         if (usesUnsupportedFeatures) {
             output.out()
-                    .println(
-                            "keepalived also provides load balancing or static"
-                                    + " addresses, routes or rules on this host. Holdfast does not"
-                                    + " support these, so they will be lost when keepalived stops.");
+                    .println("keepalived also provides load balancing or static"
+                            + " addresses, routes or rules on this host. Holdfast does not"
+                            + " support these, so they will be lost when keepalived stops.");
         }
         boolean switchRecommended = !hasErrors && !usesUnsupportedFeatures;
         return offerSwitchFromKeepalived(parsed, file, switchRecommended);
@@ -232,9 +230,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                         + KeepalivedSwitch.MANUAL_COMMAND);
         if (!canSwitch) {
             output.out()
-                    .println(
-                            "If keepalived runs in a container, stop it with 'sudo"
-                                    + " docker stop NAME' and remove it, then start Holdfast.");
+                    .println("If keepalived runs in a container, stop it with 'sudo"
+                            + " docker stop NAME' and remove it, then start Holdfast.");
         }
         return ExitCode.DONE;
     }
@@ -255,7 +252,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     + " advertisements. Run 'holdfast init' on those hosts too.\n"
                     + SHARE_TOKEN_HINT;
         } else {
-            // A new cluster can sign its advertisements from the start, because every other host will join with the token.
+            // A new cluster can sign its advertisements from the start, because every other host will join with the
+            // token.
             draft.setSecret(loadOrCreateSecret(file));
             draft.set("peers.sign-adverts", "always");
             nextSteps = "Next, run this on each of the other hosts: sudo holdfast join " + address

@@ -101,7 +101,8 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
         List<VipAddress> addresses = InitDefaults.allVirtualAddresses(location.vip(), master, host);
         // The first address is the one that the user asked for.
         for (VipAddress extraVip : addresses.subList(1, addresses.size())) {
-            output.err().println("It also advertises " + extraVip.address() + ", which will be added to this host's VIPs.");
+            output.err()
+                    .println("It also advertises " + extraVip.address() + ", which will be added to this host's VIPs.");
         }
 
         List<IpAddress> peers = choosePeers(location);
@@ -260,7 +261,8 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
 
     static int parseRouterId(String text) {
         if (!text.matches("\\d{1,3}") || Integer.parseInt(text) < 1 || Integer.parseInt(text) > MAX_ROUTER_ID) {
-            throw new IllegalArgumentException("\"" + text + "\" is not a valid virtual router ID; use a number from 1 to 255");
+            throw new IllegalArgumentException(
+                    "\"" + text + "\" is not a valid virtual router ID; use a number from 1 to 255");
         }
         return Integer.parseInt(text);
     }

@@ -114,16 +114,16 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             InetSocketAddress address = parseAddress(parsed.matchedPositionalValue(0, ""));
             boolean keepSettings = !force && ConfigDraft.hasSettings(file);
             if (file.toString().equals("-")) {
-                throw new IllegalArgumentException("--output must name a file, because the cluster token is saved in the same directory");
+                throw new IllegalArgumentException(
+                        "--output must name a file, because the cluster token is saved in the same directory");
             }
             if (keepSettings && (parsed.hasMatchedOption("--priority") || parsed.hasMatchedOption("--interface"))) {
-                throw new IllegalArgumentException(
-                        file + " already sets the interface and the priority; edit the file, or add --force to replace it");
+                throw new IllegalArgumentException(file
+                        + " already sets the interface and the priority; edit the file, or add --force to replace it");
             }
             if (!force && needsKeepalivedImport(file, keepSettings)) {
-                return output.reportFailure(
-                        "this host has a keepalived.conf. Import it with 'sudo"
-                                + " holdfast init' before you join, or add --force to ignore it");
+                return output.reportFailure("this host has a keepalived.conf. Import it with 'sudo"
+                        + " holdfast init' before you join, or add --force to ignore it");
             }
             ClusterSecret secret = readToken(parsed);
             LogSetup.silence(PeerChannel.class.getPackage());
@@ -204,7 +204,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
     private static void requireOtherHost(JoinPlan plan, String contactedName) throws InitRefusedException {
         Optional<Member> contacted = plan.members().entry(contactedName);
         if (contacted.isPresent() && plan.isThisHost(contacted.get())) {
-            throw new InitRefusedException(InitRefusal.ADDRESS_IS_HERE, "the address belongs to this host; use the address of another member");
+            throw new InitRefusedException(
+                    InitRefusal.ADDRESS_IS_HERE, "the address belongs to this host; use the address of another member");
         }
     }
 
@@ -235,7 +236,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         SharedSettings adapted =
                 plan.adaptSettings(accepted, name, option(parsed, "--interface"), option(parsed, "--priority"));
         return "# Holdfast configuration, copied from " + member
-                + HostCommands.adapt(" and adapted to this host. After editing it, run: sudo holdfast reload\n") + adapted.toHocon();
+                + HostCommands.adapt(" and adapted to this host. After editing it, run: sudo holdfast reload\n")
+                + adapted.toHocon();
     }
 
     /** Prints what the operator may still have to do after a successful join. */
@@ -252,13 +254,13 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                 || members.setting(SettingKey.ALERTS).isPresent();
         if (!hasAlertUrl && shared.load().alerts().isEnabled()) {
             output.err()
-                    .println(
-                            "warning: this host has no alert URL, so it cannot send"
-                                    + " notifications. To set one for all hosts, run: sudo holdfast set alerts URL");
+                    .println("warning: this host has no alert URL, so it cannot send"
+                            + " notifications. To set one for all hosts, run: sudo holdfast set alerts URL");
         }
         if (!requiresSignedAdverts(members)) {
-            output.out().println("VRRP advertisements are not signed yet. After the"
-                    + " last host has joined, run: sudo holdfast sign");
+            output.out()
+                    .println("VRRP advertisements are not signed yet. After the"
+                            + " last host has joined, run: sudo holdfast sign");
         }
     }
 
@@ -278,9 +280,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             return shared;
         }
         output.err()
-                .println(
-                        "warning: these settings were not copied, so this host will run without"
-                                + " them. To copy them, join again with --force --accept-commands");
+                .println("warning: these settings were not copied, so this host will run without"
+                        + " them. To copy them, join again with --force --accept-commands");
         return shared.withoutPrivilegedSettings();
     }
 
@@ -295,7 +296,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                 ? new InetSocketAddress(withPort.group(1), Integer.parseInt(withPort.group(2)))
                 : new InetSocketAddress(text, PeersConfig.DEFAULT_PORT);
         if (address.isUnresolved()) {
-            throw new InitRefusedException(InitRefusal.UNREACHABLE, "ADDRESS is neither an IP address nor a host name that can be resolved");
+            throw new InitRefusedException(
+                    InitRefusal.UNREACHABLE, "ADDRESS is neither an IP address nor a host name that can be resolved");
         }
         return address;
     }
@@ -305,10 +307,10 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         String text;
         if (tokenFile == null) {
             text = output.terminal()
-                    .askSecret(HostCommands.adapt("Cluster token (to print it, run 'sudo holdfast token' on a member): "))
-                    .orElseThrow(() -> new IllegalArgumentException(
-                            "the cluster token is required; use --token-file"
-                                    + " FILE, or --token-file - to read it from stdin"));
+                    .askSecret(
+                            HostCommands.adapt("Cluster token (to print it, run 'sudo holdfast token' on a member): "))
+                    .orElseThrow(() -> new IllegalArgumentException("the cluster token is required; use --token-file"
+                            + " FILE, or --token-file - to read it from stdin"));
         } else {
             try (InputStream in = tokenFile.toString().equals("-") ? System.in : Files.newInputStream(tokenFile)) {
                 text = new String(in.readNBytes(MAX_TOKEN_BYTES), StandardCharsets.UTF_8);
@@ -321,7 +323,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             return ClusterSecret.parse(text.strip());
         } catch (IllegalArgumentException e) {
             throw new InitRefusedException(
-                    InitRefusal.WRONG_TOKEN, "invalid cluster token; to print the token, run 'sudo holdfast token' on a member");
+                    InitRefusal.WRONG_TOKEN,
+                    "invalid cluster token; to print the token, run 'sudo holdfast token' on a member");
         }
     }
 }

@@ -42,12 +42,15 @@ record KeepalivedSwitch(Output output, Systemctl systemctl) {
             if (!systemctl.succeeds(step)) {
                 boolean rolledBack = rollBack(wasEnabled, wasActive);
                 return output.reportFailure("systemctl " + step + " failed, "
-                        + (rolledBack ? "so keepalived was restored to its previous state" : "and keepalived could not be restored")
+                        + (rolledBack
+                                ? "so keepalived was restored to its previous state"
+                                : "and keepalived could not be restored")
                         + ". For details, run: systemctl status holdfast keepalived");
             }
         }
-        output.out().println("keepalived is stopped and disabled, and Holdfast is"
-                + " running. To check the cluster, run: holdfast status");
+        output.out()
+                .println("keepalived is stopped and disabled, and Holdfast is"
+                        + " running. To check the cluster, run: holdfast status");
         return ExitCode.DONE;
     }
 

@@ -44,9 +44,8 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
                 Maintenance.Response.class);
         if (!response.saved()) {
             output.err()
-                    .println(
-                            "warning: the state directory is not writable, so"
-                                    + " this change will be lost when Holdfast restarts");
+                    .println("warning: the state directory is not writable, so"
+                            + " this change will be lost when Holdfast restarts");
         }
         String message = on
                 ? "This host is in maintenance mode and owns no VIP. When"
@@ -58,7 +57,8 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
                 output.printText(describeConsequences(agent.send("status-all", ClusterReport.class)));
             } catch (ControlException e) {
                 output.err()
-                        .println("warning: could not list the affected services (" + e.getMessage() + "); to see them, run: holdfast status");
+                        .println("warning: could not list the affected services (" + e.getMessage()
+                                + "); to see them, run: holdfast status");
             }
         }
         return ExitCode.DONE;

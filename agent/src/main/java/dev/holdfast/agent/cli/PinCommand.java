@@ -69,7 +69,8 @@ record PinCommand(Output output) implements Subcommand {
         List<String> names = parsed.matchedPositionalValue(0, List.of());
         boolean all = parsed.hasMatchedOption("--all");
         if (all && !names.isEmpty()) {
-            throw new ParameterException(parsed.commandSpec().commandLine(), "specify either service names or --all, not both");
+            throw new ParameterException(
+                    parsed.commandSpec().commandLine(), "specify either service names or --all, not both");
         }
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT);
         List<PinCandidate> services =
@@ -124,8 +125,9 @@ record PinCommand(Output output) implements Subcommand {
         List<PinCandidate> named = filter(services, service -> names.contains(service.name()));
         for (PinCandidate service : named) {
             if (!service.status().needsPin()) {
-                output.out().println(service.name() + " does not need a pin, because it cannot move to"
-                        + " another host or has no data on a local disk.");
+                output.out()
+                        .println(service.name() + " does not need a pin, because it cannot move to"
+                                + " another host or has no data on a local disk.");
             } else if (service.pin().isEmpty()) {
                 throw new ControlException("nothing was changed, because " + service.name() + " cannot be pinned: "
                         + objection(service).orElseThrow() + " " + advice(service));
@@ -135,7 +137,8 @@ record PinCommand(Output output) implements Subcommand {
         printTable(atRisk);
         for (PinCandidate service : atRisk) {
             objection(service)
-                    .ifPresent(text -> output.out().println("Pinning " + service.name() + " is not recommended: " + text));
+                    .ifPresent(
+                            text -> output.out().println("Pinning " + service.name() + " is not recommended: " + text));
         }
         return atRisk;
     }
@@ -149,25 +152,25 @@ record PinCommand(Output output) implements Subcommand {
                         service.name(),
                         String.join(", ", service.hosts()),
                         Excerpt.join(", ", service.details().data())));
-        output.out().println("After a reboot, crash or update, Swarm could start these"
-                + " services on another host, without their data:\n");
+        output.out()
+                .println("After a reboot, crash or update, Swarm could start these"
+                        + " services on another host, without their data:\n");
         output.out().println(TextFormat.table(List.of("SERVICE", "HOST", "DATA"), rows));
-        output.out().println("If a service can safely start without its data, label"
-                + " it holdfast.data=movable instead of pinning it.");
+        output.out()
+                .println("If a service can safely start without its data, label"
+                        + " it holdfast.data=movable instead of pinning it.");
     }
 
     private static Optional<String> objection(PinCandidate service) {
         return switch (service.status()) {
             case SAFE, NOT_IN_STACK_FILE, AT_RISK -> Optional.empty();
             case ENTRY_POINT ->
-                Optional.of(
-                        "it publishes port 53, 80 or 443 or has its own VIP, so"
-                                + " all its clients would depend on a single host.");
+                Optional.of("it publishes port 53, 80 or 443 or has its own VIP, so"
+                        + " all its clients would depend on a single host.");
             case JOB -> Optional.of("it is a job that has finished, and updating it may run it again.");
             case UPDATING ->
-                Optional.of(
-                        "its update has not finished. Pinning resumes a paused"
-                                + " update, which you could then no longer roll back.");
+                Optional.of("its update has not finished. Pinning resumes a paused"
+                        + " update, which you could then no longer roll back.");
             case SEVERAL_HOSTS -> Optional.of("its replicas each have their own data, on different hosts.");
             case MOVED -> Optional.of("Swarm has already moved it, so it has data on several hosts.");
             case NOT_STARTED -> Optional.of("it is not running, so Holdfast cannot tell which host has its data.");
@@ -191,10 +194,9 @@ record PinCommand(Output output) implements Subcommand {
                 filter(selected, service -> service.details().startFirst());
         if (!startFirst.isEmpty()) {
             output.out()
-                    .println(
-                            "- An update of " + names(startFirst)
-                                    + " runs the old and the new container on the same data at the same time. For"
-                                    + " a database, change the update order from start-first to stop-first.");
+                    .println("- An update of " + names(startFirst)
+                            + " runs the old and the new container on the same data at the same time. For"
+                            + " a database, change the update order from start-first to stop-first.");
         }
         output.out().println();
         output.out().flush();
@@ -226,9 +228,8 @@ record PinCommand(Output output) implements Subcommand {
                         service -> service.details().stack().orElseThrow(), TreeMap::new, Collectors.toList()));
         if (!byStack.isEmpty()) {
             output.out()
-                    .println(
-                            "\nThe next 'docker stack deploy' removes any pin that is not"
-                                    + " in the stack file. To keep the pins, add these lines:");
+                    .println("\nThe next 'docker stack deploy' removes any pin that is not"
+                            + " in the stack file. To keep the pins, add these lines:");
         }
         byStack.forEach((stack, members) -> {
             output.out().print("\n# In the stack file of " + stack + "\nservices:\n");

@@ -35,8 +35,9 @@ record ReloadCommand(Output output) implements Subcommand {
         result.warnings().forEach(warning -> output.err().println("warning: " + warning));
         result.faults().forEach(fault -> output.err().println("error: " + fault));
         if (!result.faults().isEmpty()) {
-            output.err().println("The reload failed, so the agent keeps its previous"
-                    + " configuration. Fix the errors before the agent restarts.");
+            output.err()
+                    .println("The reload failed, so the agent keeps its previous"
+                            + " configuration. Fix the errors before the agent restarts.");
             return ExitCode.CONFIGURATION;
         }
         output.out().println("Configuration reloaded.");

@@ -63,8 +63,9 @@ record SetCommand(Output output) implements Subcommand {
                 output.out().println(host.name() + " is unreachable, and will receive the setting when it returns.");
             } else if (status.get().settings().stream().anyMatch(setting -> setting.key() == key && setting.inFile())) {
                 output.err()
-                        .println("warning: the configuration file on " + host.name() + " overrides this setting. Remove "
-                                + key.path() + " from that file, then run 'sudo holdfast reload' there");
+                        .println(
+                                "warning: the configuration file on " + host.name() + " overrides this setting. Remove "
+                                        + key.path() + " from that file, then run 'sudo holdfast reload' there");
             }
         }
         return ExitCode.DONE;

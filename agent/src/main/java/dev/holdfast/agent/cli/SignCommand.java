@@ -42,11 +42,13 @@ record SignCommand(Output output) implements Subcommand {
                             + ". Any other host would stop accepting their advertisements, and claim the VIP too.");
             output.out().flush();
             if (!output.terminal().confirm("Have all hosts joined?", false)) {
-                return output.reportFailure("nothing was changed. If all hosts have joined, run: sudo holdfast sign --yes");
+                return output.reportFailure(
+                        "nothing was changed. If all hosts have joined, run: sudo holdfast sign --yes");
             }
         }
         agent.send("sign", ControlServer.Empty.class);
-        output.out().println("Within a few seconds, all hosts will sign their advertisements and reject unsigned ones.");
+        output.out()
+                .println("Within a few seconds, all hosts will sign their advertisements and reject unsigned ones.");
         return ExitCode.DONE;
     }
 }

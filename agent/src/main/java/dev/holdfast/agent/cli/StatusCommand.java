@@ -46,7 +46,8 @@ record StatusCommand(Output output) implements Subcommand {
                 .addOption(CommonOptions.flag(
                         "--check",
                         "Exit with status 1 if any host (or HOST, if given) has an error; warnings are ignored"))
-                .addOption(CommonOptions.flag("--verbose", "Also list the services, and the problems that result from another problem"))
+                .addOption(CommonOptions.flag(
+                        "--verbose", "Also list the services, and the problems that result from another problem"))
                 .addOption(CommonOptions.flag(
                         "--watch", "Refresh every second until you press Ctrl-C (requires a terminal)"))
                 .addOption(CommonOptions.runDirOption());

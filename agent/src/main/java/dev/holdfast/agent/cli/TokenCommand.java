@@ -38,7 +38,8 @@ record TokenCommand(Output output) implements Subcommand {
                 : ReloadCommand.findRunningConfigFile(parsed).orElse(DefaultPaths.CONFIG_FILE);
         try {
             if (!ConfigDraft.hasSettings(file) || ConfigLoader.isKeepalived(file)) {
-                return output.reportFailure(file + " is not a Holdfast configuration. To create one, run: sudo holdfast init");
+                return output.reportFailure(
+                        file + " is not a Holdfast configuration. To create one, run: sudo holdfast init");
             }
             List<ClusterSecret> secrets =
                     ConfigLoader.load(file).config().peers().secrets();
@@ -49,9 +50,8 @@ record TokenCommand(Output output) implements Subcommand {
             ClusterSecret secret = ClusterSecret.random();
             saveSecret(file, secret);
             output.err()
-                    .println(
-                            "Generated a new cluster token. On each of the"
-                                    + " other hosts, run: sudo holdfast join THIS_HOST");
+                    .println("Generated a new cluster token. On each of the"
+                            + " other hosts, run: sudo holdfast join THIS_HOST");
             output.out().println(secret.token());
             if (!ReloadCommand.isAgentRunningWith(parsed, file)) {
                 return ExitCode.DONE;
@@ -60,7 +60,8 @@ record TokenCommand(Output output) implements Subcommand {
             Output stderrOnly = new Output(output.err(), output.err(), output.terminal());
             return new ReloadCommand(stderrOnly).run(parsed);
         } catch (IOException e) {
-            return output.reportFailure("cannot read or update " + file + " (" + RunDir.describeError(e) + "); try again with sudo");
+            return output.reportFailure(
+                    "cannot read or update " + file + " (" + RunDir.describeError(e) + "); try again with sudo");
         }
     }
 

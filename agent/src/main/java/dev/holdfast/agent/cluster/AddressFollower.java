@@ -243,7 +243,8 @@ public final class AddressFollower {
         return switch (fitness) {
             case FIT -> new EffectivePriority(spec.priority(), List.of());
             case OUTDONE -> new EffectivePriority(LOWEST_PRIORITY, List.of());
-            case UNPROVEN, UNFIT -> new EffectivePriority(spec.priority(), List.of("no container is ready on this host"));
+            case UNPROVEN, UNFIT ->
+                new EffectivePriority(spec.priority(), List.of("no container is ready on this host"));
         };
     }
 

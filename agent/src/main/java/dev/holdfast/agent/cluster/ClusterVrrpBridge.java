@@ -102,9 +102,8 @@ public final class ClusterVrrpBridge implements LocalMember {
 
     /** Applies a configuration to the VRRP engine, after adding the signing keys, peers and service routers. */
     public synchronized void apply(HoldfastConfig newConfig, Duration timeout) {
-        MemberList list = newConfig.peers().isEnabled()
-                ? membership.loadFor(ClusterIdentity.of(newConfig))
-                : MemberList.EMPTY;
+        MemberList list =
+                newConfig.peers().isEnabled() ? membership.loadFor(ClusterIdentity.of(newConfig)) : MemberList.EMPTY;
         EngineSpec spec = newConfig.peers().isEnabled()
                 ? ClusterAdverts.engineSpec(newConfig, list)
                 : newConfig.vrrp().engineSpec();

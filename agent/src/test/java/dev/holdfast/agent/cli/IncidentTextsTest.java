@@ -569,7 +569,10 @@ class IncidentTextsTest {
         assertThat(cube03.events())
                 .filteredOn(event -> event.kind() == Event.Kind.HOST_LOST)
                 .hasSize(2);
-        finish("restart-in-outage", "2 of 3 hosts are down", "cube03 has recovered the Swarm, but shop_db is still affected");
+        finish(
+                "restart-in-outage",
+                "2 of 3 hosts are down",
+                "cube03 has recovered the Swarm, but shop_db is still affected");
     }
 
     private void start() {

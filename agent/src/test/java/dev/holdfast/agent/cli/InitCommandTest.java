@@ -234,10 +234,12 @@ class InitCommandTest {
 
         assertThat(terminal.questions()).hasSize(5);
         assertThat(terminal.questions().subList(0, 3)).allMatch(question -> question.startsWith("Virtual IP"));
-        assertThat(terminal.questions().subList(3, 5))
-                .allMatch(question -> question.startsWith("Network interface"));
+        assertThat(terminal.questions().subList(3, 5)).allMatch(question -> question.startsWith("Network interface"));
         assertThat(err.toString())
-                .contains("\"10.0.0\" is not an IPv4", "is a multicast address", "this host has no interface named nosuch0");
+                .contains(
+                        "\"10.0.0\" is not an IPv4",
+                        "is a multicast address",
+                        "this host has no interface named nosuch0");
         assertThat(file).doesNotExist();
     }
 }

@@ -209,7 +209,9 @@ class StatusAndHealCommandsTest {
         outcome = "{\"result\": \"success\", \"networkWorks\": false, \"detail\": \"200\"}";
         assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).contains("stops the service containers on this host", "restarts Docker");
-        assertThat(err.toString()).contains("its overlay networks did not come up").doesNotContain("canceled");
+        assertThat(err.toString())
+                .contains("its overlay networks did not come up")
+                .doesNotContain("canceled");
     }
 
     @Test
@@ -267,7 +269,9 @@ class StatusAndHealCommandsTest {
         List<ClusterReport.Agent> agents =
                 Reports.cluster(cluster, Instant.EPOCH).agents();
         assertThat(ClusterStatusText.format(
-                        new ClusterReport(agents, List.of(), List.of(), Optional.empty(), Instant.EPOCH), /* verbose= */ false, CLOCK))
+                        new ClusterReport(agents, List.of(), List.of(), Optional.empty(), Instant.EPOCH),
+                        /* verbose= */ false,
+                        CLOCK))
                 .isEqualTo("""
                 VIP        OWNER  SINCE                                     NEXT
                 10.0.0.9   a      9 min ago (12:50:00 UTC+01:00)            b

@@ -36,7 +36,8 @@ class RunbooksTest {
 
     @Test
     void hasExactlyOneEntryForEachErrorAndWarningAndPrometheusAlert() throws IOException {
-        Stream<String> anchors = RULE_ANCHOR.matcher(Files.readString(RULES)).results().map(link -> link.group(1));
+        Stream<String> anchors =
+                RULE_ANCHOR.matcher(Files.readString(RULES)).results().map(link -> link.group(1));
         List<String> codes = Stream.concat(errorsAndWarnings().map(FindingCode::label), anchors)
                 .distinct()
                 .toList();

@@ -65,8 +65,8 @@ public final class Keywords {
 
     private static final Set<String> INCLUDES =
             Set.of("include", "includer", "includem", "includew", "includeb", "includea");
-    private static final String LVS = "Holdfast does not support load balancing (LVS); run keepalived --check to keep"
-            + " using it";
+    private static final String LVS =
+            "Holdfast does not support load balancing (LVS); run keepalived --check to keep" + " using it";
     private static final String EXTRA_IF =
             "announce.refresh, which announces each address on the interface that holds it";
     private static final String SCHEDULING =
@@ -80,20 +80,23 @@ public final class Keywords {
     private static final String DUMPS = "use holdfast status --json to dump the state";
     private static final String RELOAD = "the agent reloads immediately on SIGHUP, and keeps its current"
             + " configuration if the new file is invalid";
-    private static final String PEERS_ONLY = "unicast.peers-only; without this keyword, advertisements from any sender are accepted";
+    private static final String PEERS_ONLY =
+            "unicast.peers-only; without this keyword, advertisements from any sender are accepted";
     private static final String HOOKS = "the hook with the same name (any, for notify), including its user";
     private static final String PRIORITY_CHANGES = "notify-priority-changes; the FIFO uses keepalived's format";
-    private static final String NO_BFD = "BFD is not supported; for fast failover, VRRPv3 allows advertisement"
-            + " intervals as short as 10 ms";
+    private static final String NO_BFD =
+            "BFD is not supported; for fast failover, VRRPv3 allows advertisement" + " intervals as short as 10 ms";
     private static final String NO_TABLE_NAMES = "table names are read from /etc/iproute2";
     private static final String NO_STATIC =
             "move static addresses, routes and rules to the host's network configuration";
-    private static final String SAME_WITHOUT_PREFIX = "same name without the vrrp_ prefix, and with hyphens instead of underscores";
+    private static final String SAME_WITHOUT_PREFIX =
+            "same name without the vrrp_ prefix, and with hyphens instead of underscores";
     private static final String SAME = "same name, with hyphens instead of underscores";
     private static final String NAMESPACE = "start the agent in the namespace (ip netns exec, NetworkNamespacePath=)";
-    private static final String SEVERAL = "to run several agents on one host, give each its own --run-dir and --state-dir";
-    private static final String FIXED_TIMERS = "Master_Down_Interval is three advertisement intervals plus the skew"
-            + " time, as in RFC 9568";
+    private static final String SEVERAL =
+            "to run several agents on one host, give each its own --run-dir and --state-dir";
+    private static final String FIXED_TIMERS =
+            "Master_Down_Interval is three advertisement intervals plus the skew" + " time, as in RFC 9568";
     private static final String STRICT =
             "strict; settings that strict mode forbids are ignored or reset as in keepalived, but the MASTER still"
                     + " accepts traffic for its VIPs";
@@ -130,7 +133,10 @@ public final class Keywords {
         INCLUDES.stream()
                 .sorted()
                 .forEach(name -> all.add(new Keyword(
-                        TOP, name, Outcome.CARRIED_OVER, "allowed in any block, and with glob patterns; errors show the included file and line")));
+                        TOP,
+                        name,
+                        Outcome.CARRIED_OVER,
+                        "allowed in any block, and with glob patterns; errors show the included file and line")));
         carried(all, TOP, "see below", "global_defs");
         carried(all, TOP, "an entry in holdfast.vrrp.instances", "vrrp_instance");
         carried(all, TOP, "an entry in holdfast.vrrp.scripts", "vrrp_script");
@@ -155,7 +161,14 @@ public final class Keywords {
                 "auth_type");
         carried(all, AUTHENTICATION, "password; only the first eight bytes are used", "auth_pass");
         carried(all, AUTH_HMAC, "keys, with file or secret", "key");
-        carried(all, AUTH_HMAC, "same name, with hyphens instead of underscores", "active_key", "time_window", "anti_replay", "mode");
+        carried(
+                all,
+                AUTH_HMAC,
+                "same name, with hyphens instead of underscores",
+                "active_key",
+                "time_window",
+                "anti_replay",
+                "mode");
         carried(all, VRRP_SCRIPT, "command; it runs without a shell unless it contains shell syntax", "script");
         carried(all, VRRP_SCRIPT, "same name", "interval", "timeout", "weight", "rise", "fall");
         carried(all, VRRP_SCRIPT, "user", "user");
@@ -334,7 +347,11 @@ public final class Keywords {
         leftOut(all, GLOBAL_DEFS, "each instance must specify its interface", "default_interface");
         carried(all, GLOBAL_DEFS, "the prefix of `virtual-mac.name`", "vmac_prefix");
         leftOut(all, GLOBAL_DEFS, NO_VMAC_ADDR, "vmac_addr_prefix");
-        leftOut(all, GLOBAL_DEFS, "a virtual MAC interface joins no multicast group, so it sends no IGMP", "disable_local_igmp");
+        leftOut(
+                all,
+                GLOBAL_DEFS,
+                "a virtual MAC interface joins no multicast group, so it sends no IGMP",
+                "disable_local_igmp");
         carried(all, GLOBAL_DEFS, "script-writers = root", "enable_script_security");
         leftOut(all, GLOBAL_DEFS, "paths are always used as written", "use_symlink_paths");
         leftOut(
@@ -406,7 +423,14 @@ public final class Keywords {
 
     private static void instance(List<Keyword> all) {
         carried(all, VRRP_INSTANCE, "initial-state", "state");
-        carried(all, VRRP_INSTANCE, "same name, with hyphens instead of underscores", "interface", "virtual_router_id", "priority", "version");
+        carried(
+                all,
+                VRRP_INSTANCE,
+                "same name, with hyphens instead of underscores",
+                "interface",
+                "virtual_router_id",
+                "priority",
+                "version");
         carried(all, VRRP_INSTANCE, "advert-interval, rounded to the resolution of the VRRP version", "advert_int");
         carried(all, VRRP_INSTANCE, "preempt", "preempt", "nopreempt");
         carried(all, VRRP_INSTANCE, "preempt-delay", "preempt_delay");
@@ -416,8 +440,16 @@ public final class Keywords {
                 "addresses, with dev, label, scope, brd, noprefixroute, preferred_lft 0 or forever, and no_track with dev; "
                         + "-nodad is always on; peer, home, mngtmpaddr and autojoin are not supported",
                 "virtual_ipaddress");
-        partlyCarried(all, VRRP_INSTANCE, "excluded-addresses, with the same options as virtual_ipaddress", "virtual_ipaddress_excluded");
-        carried(all, VRRP_INSTANCE, "unicast.source, or multicast.source if there is no unicast_peer", "unicast_src_ip");
+        partlyCarried(
+                all,
+                VRRP_INSTANCE,
+                "excluded-addresses, with the same options as virtual_ipaddress",
+                "virtual_ipaddress_excluded");
+        carried(
+                all,
+                VRRP_INSTANCE,
+                "unicast.source, or multicast.source if there is no unicast_peer",
+                "unicast_src_ip");
         carried(
                 all,
                 VRRP_INSTANCE,
@@ -508,7 +540,11 @@ public final class Keywords {
         partlyCarried(all, VRRP_INSTANCE, EXTRA_IF, "garp_extra_if", "vmac_garp_intvl");
         carried(all, VRRP_INSTANCE, "down-timer-adverts", "down_timer_adverts");
         leftOut(all, VRRP_INSTANCE, FIXED_TIMERS, "timer_expired_backup", "thread_timer_expired");
-        leftOut(all, VRRP_INSTANCE, "advertisements from a second address owner are handled as specified in RFC 9568", "owner_ignore_adverts");
+        leftOut(
+                all,
+                VRRP_INSTANCE,
+                "advertisements from a second address owner are handled as specified in RFC 9568",
+                "owner_ignore_adverts");
         leftOut(all, VRRP_INSTANCE, BUFFERS, "kernel_rx_buf_size");
     }
 

@@ -23,7 +23,8 @@ final class AddressReader {
 
     private static final String ACCEPTED_ADDRESS = "a host address, as ADDRESS/PREFIX or ADDRESS";
     private static final String ACCEPTED_SCOPE = "global, site, link, host, nowhere, or a whole number 0..255";
-    private static final String ACCEPTED_BROADCAST = "an IPv4 address, or + or - for the last or first address of the subnet";
+    private static final String ACCEPTED_BROADCAST =
+            "an IPv4 address, or + or - for the last or first address of the subnet";
     private static final ValueType<String> LABEL =
             ValueType.matching("[^\\s\\p{Cc}\"'\\\\{}]{1,15}", "1..15 characters without spaces");
     private static final String IPV4_ONLY = "only with an IPv4 address";

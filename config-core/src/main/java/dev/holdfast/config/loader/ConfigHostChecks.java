@@ -223,7 +223,8 @@ public final class ConfigHostChecks {
                 .ifPresent(master -> warn(
                         WarningReason.INTERFACE_IS_PORT,
                         key,
-                        name + " is a port of " + master + ", which receives all its packets; set the interface to " + master));
+                        name + " is a port of " + master + ", which receives all its packets; set the interface to "
+                                + master));
     }
 
     private void checkAddressExists(String key, InetAddress address) {
@@ -262,7 +263,10 @@ public final class ConfigHostChecks {
         String problem =
                 location + " forces a new Swarm cluster, which would destroy a healthy quorum during a leader election";
         if (scriptsMayForce || role == ScriptRole.CHECK) {
-            warn(WarningReason.SCRIPT_FORCES_SWARM, key, problem + "; remove that command, and let Holdfast recover the quorum");
+            warn(
+                    WarningReason.SCRIPT_FORCES_SWARM,
+                    key,
+                    problem + "; remove that command, and let Holdfast recover the quorum");
             return;
         }
         List<String> skippedPrograms = analysis.listOtherPrograms();

@@ -144,8 +144,8 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
 
     private ConfigObject read(Path file) {
         if (depth == MAX_DEPTH || fileCount.incrementAndGet() > MAX_FILES) {
-            throw includeError(
-                    "at most " + MAX_DEPTH + " nested files and " + MAX_FILES + " in total; check whether a file includes itself");
+            throw includeError("at most " + MAX_DEPTH + " nested files and " + MAX_FILES
+                    + " in total; check whether a file includes itself");
         }
         String name = file.toString();
         ConfigSyntax syntax = SUFFIXES.entrySet().stream()

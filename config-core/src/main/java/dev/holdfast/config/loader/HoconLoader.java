@@ -144,7 +144,8 @@ public final class HoconLoader {
                 forceLocation.ifPresent(location -> report.addFault(
                         FaultReason.CHECK_FORCES_SWARM,
                         key,
-                        "a check that does not force a new cluster in " + location + ", because Holdfast handles quorum recovery itself; or set"
+                        "a check that does not force a new cluster in " + location
+                                + ", because Holdfast handles quorum recovery itself; or set"
                                 + " holdfast.vrrp.scripts-may-force = true"));
             }
         }

@@ -266,7 +266,9 @@ final class InstanceReader {
                 FaultReason.DUPLICATE,
                 section.path("virtual-router-id"),
                 Integer.toString(spec.virtualRouterId()),
-                "an ID that no other instance of this address family uses on " + spec.interfaceName() + ", unless both use unicast and have no peer in common; " + other.name() + " already uses it"));
+                "an ID that no other instance of this address family uses on " + spec.interfaceName()
+                        + ", unless both use unicast and have no peer in common; " + other.name()
+                        + " already uses it"));
     }
 
     private VrrpVersion readVersion(HoconSection section, int defaultVersion, IpFamily family) {
@@ -307,7 +309,8 @@ final class InstanceReader {
         // Like keepalived, allow VRRPv2 without addresses: all may be excluded, or a hook moves a cloud address.
         boolean empty = section.isEmptyList("addresses");
         if (empty && version == VrrpVersion.V3) {
-            report.addFault(FaultReason.OUT_OF_RANGE, key, "[]", "at least one address (only version 2 allows an empty list)");
+            report.addFault(
+                    FaultReason.OUT_OF_RANGE, key, "[]", "at least one address (only version 2 allows an empty list)");
         }
     }
 

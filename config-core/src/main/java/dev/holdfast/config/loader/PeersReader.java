@@ -44,7 +44,9 @@ final class PeersReader {
                 peers.read("sign-adverts", ValueType.oneOf(HoldfastConfig.SignAdverts.class));
         if (!peers.has("secret") && signAdverts == HoldfastConfig.SignAdverts.ALWAYS) {
             report.addFault(
-                    FaultReason.MISSING, peers.path("secret"), "secret { file = PATH }, which is needed to sign advertisements");
+                    FaultReason.MISSING,
+                    peers.path("secret"),
+                    "secret { file = PATH }, which is needed to sign advertisements");
         }
         long distinctKeyIds =
                 secrets.stream().map(ClusterSecret::advertKeyId).distinct().count();

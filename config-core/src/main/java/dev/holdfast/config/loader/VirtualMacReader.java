@@ -48,7 +48,11 @@ final class VirtualMacReader {
                 .orElse(defaultTransmit(transport));
         options.rejectUnknownKeys();
         if (transport instanceof Transport.Unicast && transmit == Transmit.VIRTUAL) {
-            report.addFault(FaultReason.CONFLICT, options.path("transmit"), "virtual", "base, because the instance uses unicast");
+            report.addFault(
+                    FaultReason.CONFLICT,
+                    options.path("transmit"),
+                    "virtual",
+                    "base, because the instance uses unicast");
         }
         name.ifPresent(interfaceName -> {
             String otherInstance = instanceByInterface.putIfAbsent(interfaceName, instance);

@@ -50,8 +50,8 @@ public final class ScriptPermissionCheck {
             // The user also needs execute permission on every parent directory.
             for (Path component = executable.get().toRealPath(); component != null; component = component.getParent()) {
                 if (!mayExecute(component, runAs)) {
-                    return Optional.of(
-                            userName + " is not allowed to execute " + program + "; check the permissions of " + component);
+                    return Optional.of(userName + " is not allowed to execute " + program
+                            + "; check the permissions of " + component);
                 }
             }
         } catch (IOException | InvalidPathException e) {

@@ -143,7 +143,9 @@ final class Checker {
                     .filter(latest -> DISCONNECTING.contains(latest.step().verb()))
                     .isPresent();
         }
-        return earlier.stream().allMatch(disturbance -> disturbance.at().plus(DETECTION).isBefore(at))
+        return earlier.stream()
+                        .allMatch(
+                                disturbance -> disturbance.at().plus(DETECTION).isBefore(at))
                 && findFailingServices(at).stream().anyMatch(service -> key.equals("service-degraded/shop_" + service));
     }
 

@@ -48,9 +48,8 @@ final class Story {
         this.timeline = timeline;
         timeline.print(
                 "Holdfast keeps a virtual IP (VIP) on a healthy host, and recovers a Docker Swarm from quorum loss.");
-        timeline.print(
-                "This demo takes about five minutes. The hosts are network namespaces, each with a real Docker"
-                        + " engine.");
+        timeline.print("This demo takes about five minutes. The hosts are network namespaces, each with a real Docker"
+                + " engine.");
         timeline.print("Holdfast runs with its default timeouts. Lines that start with | are its actual output.");
 
         timeline.chapter("1. Set up three hosts, as described in the README");
@@ -63,8 +62,8 @@ final class Story {
         Shop.open(engines, new Shop.Layout(engines.get(1), engines.get(1), engines.getFirst()));
         timeline.event("The shop is running: web on every host, one catalog replica, and redis and postgres with a"
                 + " volume each.");
-        timeline.event("A placement constraint pins postgres to its host. As in many stack files, redis is not"
-                + " pinned.");
+        timeline.event(
+                "A placement constraint pins postgres to its host. As in many stack files, redis is not" + " pinned.");
 
         AlertReceiver.start(cluster.gateway(), lab, message -> {
             timeline.message(message);
@@ -130,9 +129,7 @@ final class Story {
         String next = awaitPage(WebPages.NAME, host -> !host.equals(holder.name()));
         timeline.event(next + " is serving " + VIP + ", " + since(pulled) + " after the cable was unplugged.");
         Await.until(
-                "a critical alert",
-                LIMIT,
-                () -> messages.stream().skip(earlier).anyMatch(Message::urgent));
+                "a critical alert", LIMIT, () -> messages.stream().skip(earlier).anyMatch(Message::urgent));
 
         Await.until(
                 "Swarm to mark " + holder + " Down",
@@ -197,7 +194,9 @@ final class Story {
         Await.until(
                 "every critical alert to be resolved",
                 LIMIT,
-                () -> messages.stream().skip(earlier).anyMatch(message -> !message.resolved().isEmpty())
+                () -> messages.stream()
+                                .skip(earlier)
+                                .anyMatch(message -> !message.resolved().isEmpty())
                         && findOpenAlerts().isEmpty());
         showStatus(lost.getFirst());
     }
@@ -269,7 +268,8 @@ final class Story {
         timeline.print("In another terminal:");
         timeline.print("  Show the status:    sudo " + AgentProcess.executable() + " status" + runDir);
         timeline.print("  Show the history:   sudo " + AgentProcess.executable() + " history" + runDir);
-        timeline.print("  List the services:  sudo docker -H " + engines.getFirst().url() + " service ls");
+        timeline.print(
+                "  List the services:  sudo docker -H " + engines.getFirst().url() + " service ls");
         timeline.print("  Disconnect " + holder + ":  sudo " + holder.link().cutCommand());
         timeline.print("  Reconnect " + holder + ":   sudo " + holder.link().restoreCommand());
         timeline.print("Notifications will continue to appear here. To remove everything, press Ctrl-C or run sudo"

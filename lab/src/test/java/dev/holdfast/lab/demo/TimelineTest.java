@@ -42,8 +42,10 @@ class TimelineTest {
 
     @Test
     void printsHeadingsInBoldOnTerminal() {
-        timeline(/* terminal= */ true).message(new Message("Resolved: cube01 is reachable again", /* urgent= */ false, ""));
+        timeline(/* terminal= */ true)
+                .message(new Message("Resolved: cube01 is reachable again", /* urgent= */ false, ""));
 
-        assertThat(printed.toString(UTF_8)).isEqualTo(" 0:00  \033[1mNotification: Resolved: cube01 is reachable again\033[0m\n");
+        assertThat(printed.toString(UTF_8))
+                .isEqualTo(" 0:00  \033[1mNotification: Resolved: cube01 is reachable again\033[0m\n");
     }
 }

@@ -80,11 +80,12 @@ final class DaemonInspector {
             if (DockerJson.text(settings, "firewall-backend").equals("nftables")
                     && settings.path("iptables").asBoolean(true)
                     && !settings.at("/features/swarm-nftables").asBoolean()) {
-                return Optional.of(
-                        "first remove the nftables backend from " + file + ", because it is incompatible with Swarm mode");
+                return Optional.of("first remove the nftables backend from " + file
+                        + ", because it is incompatible with Swarm mode");
             }
             if (settings.path("live-restore").asBoolean()) {
-                return Optional.of("first remove live-restore from " + file + ", because it is incompatible with Swarm mode");
+                return Optional.of(
+                        "first remove live-restore from " + file + ", because it is incompatible with Swarm mode");
             }
             return Optional.empty();
         } catch (JacksonException e) {

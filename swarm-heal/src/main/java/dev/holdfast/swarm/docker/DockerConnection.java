@@ -138,7 +138,8 @@ public final class DockerConnection {
             if (responseStarted.get() && method.equals("GET")) {
                 // Docker starts a GET response only when it has all the data, so the time went into reading it.
                 return new ApiReply.Failed<>(
-                        ConnectionFault.TOO_LARGE, "the response is too large to read within " + timeout.toSeconds() + " s");
+                        ConnectionFault.TOO_LARGE,
+                        "the response is too large to read within " + timeout.toSeconds() + " s");
             }
             return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "no response within " + timeout.toSeconds() + " s");
         } catch (InterruptedException e) {
@@ -183,7 +184,8 @@ public final class DockerConnection {
                 return new ApiReply.Failed<>(
                         ConnectionFault.TOO_LARGE, "the response is too large: " + limit.getOriginalMessage());
             }
-            return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "the response is not in the expected JSON format");
+            return new ApiReply.Failed<>(
+                    ConnectionFault.NOT_UNDERSTOOD, "the response is not in the expected JSON format");
         } catch (IOException | RuntimeException e) {
             return new ApiReply.Failed<>(classifyFailure(e), describeFailure(e));
         }
@@ -196,7 +198,11 @@ public final class DockerConnection {
             text = Objects.requireNonNullElse(
                     DockerJson.JSON.readTree(text).path("message").textValue(), text);
         } catch (JacksonException _) {
-            text = HTML_MARKUP.matcher(text).replaceAll(" ").replaceAll("\\s+", " ").strip();
+            text = HTML_MARKUP
+                    .matcher(text)
+                    .replaceAll(" ")
+                    .replaceAll("\\s+", " ")
+                    .strip();
         }
         return DockerJson.text(text);
     }

@@ -38,8 +38,7 @@ record DockerNodeAddresses(NodeAddresses previous) {
                     nonEmpty(text(state, "DataPathAddr"))));
         } catch (IOException e) {
             LOG.warn(
-                    "Swarm: a custom --listen-addr or --data-path-addr of this node may be lost;"
-                            + " cannot read {}",
+                    "Swarm: a custom --listen-addr or --data-path-addr of this node may be lost;" + " cannot read {}",
                     e.getMessage());
             return Optional.empty();
         }

@@ -53,7 +53,8 @@ public final class DockerUserPins {
             ApiReply<String> nextWrite = api.rewrite("/nodes/" + ownNodeId);
             if (!(nextWrite instanceof ApiReply.Ok<String>)) {
                 LOG.warn(
-                        "Swarm: the pin may be lost if power fails before the next change to the Swarm: {}", nextWrite.describe());
+                        "Swarm: the pin may be lost if power fails before the next change to the Swarm: {}",
+                        nextWrite.describe());
             }
         }
         return reply;

@@ -196,8 +196,8 @@ final class StandaloneContainers {
                                             isOnNetwork(api, check.service().orElseThrow(), networkId)))
                     .toList();
         }
-        return List.of(CheckResult.notChecked(
-                CheckResult.Kind.CONTAINER, "standalone containers on network " + networkId));
+        return List.of(
+                CheckResult.notChecked(CheckResult.Kind.CONTAINER, "standalone containers on network " + networkId));
     }
 
     /**
@@ -239,7 +239,8 @@ final class StandaloneContainers {
                         CheckResult.Kind.SERVICE_NAME,
                         service,
                         false,
-                        "the name %s does not resolve to any task on network %s".formatted(service, text(network, "Name"))));
+                        "the name %s does not resolve to any task on network %s"
+                                .formatted(service, text(network, "Name"))));
     }
 
     /** Any worker can give a container the name of a task, and must not get another network's service restarted that way. */

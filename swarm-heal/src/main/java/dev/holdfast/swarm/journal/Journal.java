@@ -103,8 +103,7 @@ public final class Journal {
                 return new StorageStatus(StorageStatus.State.ON_RESERVE, folder.pathOf("") + " is on a full disk");
             }
             if (writeFailed) {
-                folder.append(
-                        FILE, JournalCodec.encodeNote(clock.now(), "journal", "the journal is writable again"));
+                folder.append(FILE, JournalCodec.encodeNote(clock.now(), "journal", "the journal is writable again"));
                 writeFailed = false;
             }
             return StorageStatus.HEALTHY;

@@ -174,7 +174,9 @@ final class JournalCodec {
                     toTimestamp(line.path("begun").asText(at), now, newest),
                     toTimestamp(at, now, newest),
                     result.filter(recorded -> recorded != Result.RUNNING).orElse(Result.UNKNOWN),
-                    result.isPresent() ? line.path("detail").asText("") : "the agent stopped before the action finished"));
+                    result.isPresent()
+                            ? line.path("detail").asText("")
+                            : "the agent stopped before the action finished"));
         } catch (JacksonException | DateTimeException | IllegalArgumentException _) {
             return Optional.empty();
         }

@@ -82,7 +82,9 @@ public final class DroppedChanges {
     PeerReply dismiss(String requester) {
         LostManagers lostManagers = world.get().persistentState().lostManagers();
         if (lostManagers.superseded().isPresent()) {
-            journal.note("dismissed", "an operator on " + requester + " dismissed the changes that the forced recovery dropped");
+            journal.note(
+                    "dismissed",
+                    "an operator on " + requester + " dismissed the changes that the forced recovery dropped");
             world.submit(new Observation.PeerRequested(requester, new PeerRequest.Dismiss()));
             // The world removes the notice only when it processes the next query result.
             triggerDockerPoll();

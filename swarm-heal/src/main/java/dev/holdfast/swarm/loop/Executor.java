@@ -192,7 +192,8 @@ final class Executor {
     }
 
     private static Plan watchdogUnavailable(Exception cause) {
-        return new Plan.Refuse(Reason.NO_PIN_WATCHDOG, cause.getMessage() + "; run holdfast heal now to recover without the watchdog");
+        return new Plan.Refuse(
+                Reason.NO_PIN_WATCHDOG, cause.getMessage() + "; run holdfast heal now to recover without the watchdog");
     }
 
     private static List<Operation.ServicePin> requiredPins(Plan plan) {
@@ -224,7 +225,8 @@ final class Executor {
     /** Returns the journaled action if the rule and the gate still admit it, otherwise the reason to cancel it. */
     private Plan finalCheck(Rule rule, ActionHistory.Entry journaled) throws IOException {
         ActionHistory.Entry entry = journaled;
-        Plan cancellation = new Plan.Refuse(Reason.STALE_EVIDENCE, "the Swarm's state kept changing during the final safety check");
+        Plan cancellation =
+                new Plan.Refuse(Reason.STALE_EVIDENCE, "the Swarm's state kept changing during the final safety check");
         for (int attempt = 0; attempt < MAX_FINAL_CHECK_ATTEMPTS; attempt++) {
             World current = world.get();
             Plan plan = gate.decide(rule, current);

@@ -104,7 +104,8 @@ public final class HealRequests {
         Outcome outcome = runExclusively(this::evaluateAndHeal, refusal -> new Outcome(refusal, Optional.empty()));
         if (outcome.entry().isEmpty()) {
             journal.note(
-                    "order", "the requested recovery was not started: " + outcome.plan().labelledExplanation());
+                    "order",
+                    "the requested recovery was not started: " + outcome.plan().labelledExplanation());
         }
         return outcome;
     }
@@ -129,7 +130,8 @@ public final class HealRequests {
      */
     private <T> T runExclusively(Supplier<T> work, Function<Plan, T> onBusy) {
         if (!busy.compareAndSet(false, true)) {
-            return onBusy.apply(new Plan.Refuse(Reason.CHANGE_IN_PROGRESS, "another holdfast heal now is already running"));
+            return onBusy.apply(
+                    new Plan.Refuse(Reason.CHANGE_IN_PROGRESS, "another holdfast heal now is already running"));
         }
         try {
             world.submit(new Observation.OperatorRequested(OperatorRequest.GATHER_EVIDENCE));

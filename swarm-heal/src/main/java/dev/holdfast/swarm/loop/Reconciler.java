@@ -245,8 +245,8 @@ public final class Reconciler {
         return environment
                 .swarm()
                 .findSwarmWriteRejection()
-                .map(rejection -> Forecaster.refusal(
-                        new Plan.Refuse(Reason.DOCKER_SOCKET_RESTRICTED, rejection), world.get()))
+                .map(rejection ->
+                        Forecaster.refusal(new Plan.Refuse(Reason.DOCKER_SOCKET_RESTRICTED, rejection), world.get()))
                 .orElse(forecast);
     }
 

@@ -74,17 +74,18 @@ final class ServiceLog {
         // A recovery that finished before this agent started has been noted by the previous run.
         boolean finishedInThisRun = world.transientState().startedAt().isBefore(recovery.lastProgress());
         if (finishedInThisRun) {
-            journal.note("healed", "quorum recovered, and this node is the leader; the services are restarting and"
-                    + " have not been checked yet");
+            journal.note(
+                    "healed",
+                    "quorum recovered, and this node is the leader; the services are restarting and"
+                            + " have not been checked yet");
         }
     }
 
     private void logHealthy(ServiceHealth health, World world) {
         loggedHealthy = true;
         health.notChecked().forEach(text -> LOG.info("Swarm: {}", text));
-        String verdict = health.notChecked().isEmpty()
-                ? "passed the task and port checks"
-                : "could only be partially checked";
+        String verdict =
+                health.notChecked().isEmpty() ? "passed the task and port checks" : "could only be partially checked";
         Timestamp nodesChangedAt =
                 world.transientState().stableSince().readyNodes().unchangedSince();
         LOG.info(

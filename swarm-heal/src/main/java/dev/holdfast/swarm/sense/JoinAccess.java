@@ -41,7 +41,8 @@ public sealed interface JoinAccess {
                         .isEmpty()) {
             return Optional.of(new Plan.Refuse(
                     Reason.MANAGERS_UNREACHABLE,
-                    "check whether the network interface of " + query.formerNode().address().orElse("this node") + " is down"));
+                    "check whether the network interface of "
+                            + query.formerNode().address().orElse("this node") + " is down"));
         }
         return switch (request(environment, query.formerNode(), query.agents())) {
             case Denied(Plan plan) -> Optional.of(plan);

@@ -80,7 +80,8 @@ class JournalTest {
         ActionHistory.Entry failed = journal.end(begun, Result.FAILURE, "no");
         // This operation never ends in the journal. Its negative id also tests the encoding of ids.
         ActionHistory.Entry unfinished = journal.begin(-2, DEMOTION);
-        ActionHistory.Entry crashed = unfinished.end(Result.UNKNOWN, "the agent stopped before the action finished", clock.timestamp());
+        ActionHistory.Entry crashed =
+                unfinished.end(Result.UNKNOWN, "the agent stopped before the action finished", clock.timestamp());
         // A cancelled operation does not count as executed.
         journal.end(journal.begin(3, DEMOTION), Result.CANCELLED, "");
         clock.advance(Duration.ofSeconds(5));

@@ -135,7 +135,6 @@ class ServiceChecksTest {
         publish("udp");
 
         assertThat(healthAfterSeconds(STARTUP_SECONDS))
-                .isEqualTo(
-                        "1 healthy; not checked: port 8080/udp of web, because only TCP ports can be probed");
+                .isEqualTo("1 healthy; not checked: port 8080/udp of web, because only TCP ports can be probed");
     }
 }

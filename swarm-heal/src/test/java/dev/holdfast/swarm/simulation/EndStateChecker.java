@@ -192,8 +192,8 @@ final class EndStateChecker {
                         docker + " is no manager",
                         Exemption.SWITCHED_OFF.when(mustRejoin && isRejoinDisabled()),
                         Exemption.LEADER_UNSEEN.when(mustRejoin && tokenVisibleSeconds[docker.host.id] == 0),
-                        Exemption.MEMBER_UNSEEN.when(
-                                joinedOverruledQuorum(docker, branch) && docker.host.isRefusing(Reason.REJOIN_REJECTED)),
+                        Exemption.MEMBER_UNSEEN.when(joinedOverruledQuorum(docker, branch)
+                                && docker.host.isRefusing(Reason.REJOIN_REJECTED)),
                         Exemption.REPLICAS_WITH_DATA.when(mustRejoin && scenario.hasReplicasWithData()));
             }
         }

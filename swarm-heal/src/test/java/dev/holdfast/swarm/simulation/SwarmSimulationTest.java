@@ -89,7 +89,12 @@ class SwarmSimulationTest {
     /** Random faults on real Docker found two writers in these. An exemption would excuse them, so none is allowed. */
     @ParameterizedTest
     @ValueSource(
-            strings = {"removed-manager", "agent-restarts-after-force", "evicted-task", "global-update", "blocked-gossip-port"
+            strings = {
+                "removed-manager",
+                "agent-restarts-after-force",
+                "evicted-task",
+                "global-update",
+                "blocked-gossip-port"
             })
     void guardsReturnWithoutExemption(String name) {
         for (int seed = 1; seed <= (SOAK_RUN ? RACE_SEEDS : 4); seed++) {

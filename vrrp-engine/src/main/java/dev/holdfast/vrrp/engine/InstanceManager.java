@@ -424,8 +424,8 @@ final class InstanceManager {
         }
         Instance instance = instances.get(name.get());
         if (instance == null) {
-            throw new IllegalArgumentException(
-                    "there is no instance " + name.get() + "; configured instances: " + String.join(", ", instances.keySet()));
+            throw new IllegalArgumentException("there is no instance " + name.get() + "; configured instances: "
+                    + String.join(", ", instances.keySet()));
         }
         return all(instance.groupMembers().stream().map(Instance::handOver));
     }

@@ -89,8 +89,7 @@ final class SpecCheck {
             errors.add(spec.name() + ": " + e.getMessage());
         }
         if (spec.vipLifetime().isNegative() || spec.vipLifetime().toNanosPart() != 0) {
-            errors.add(
-                    spec.name() + ": the VIP lifetime must be a whole number of seconds, not " + spec.vipLifetime());
+            errors.add(spec.name() + ": the VIP lifetime must be a whole number of seconds, not " + spec.vipLifetime());
         }
 
         boolean mixed = spec.addresses().stream().anyMatch(vip -> vip.address().family() != spec.family())

@@ -79,8 +79,8 @@ class RoutingOnHostsTest extends TwoEngines {
         awaitState(one, VrrpState.MASTER);
         // The next check puts this one back, and must leave the others alone.
         net.on(11, "ip route del 10.83.0.0/16");
-        await().untilAsserted(() ->
-                assertThat(first.troubles).containsExactly("blackhole 10.83.0.0/16 disappeared while MASTER; restored"));
+        await().untilAsserted(() -> assertThat(first.troubles)
+                .containsExactly("blackhole 10.83.0.0/16 disappeared while MASTER; restored"));
         assertThat(routes(11).lines().map(String::strip).filter(line -> line.startsWith("nexthop")))
                 .containsExactly(
                         "nexthop via 10.77.0.1 dev eth0 weight 256", "nexthop via 10.99.0.1 dev eth0 weight 1 onlink",

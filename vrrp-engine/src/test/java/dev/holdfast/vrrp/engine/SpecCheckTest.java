@@ -28,7 +28,8 @@ class SpecCheckTest {
                 Arguments.of(List.of(spec().v3(Duration.ofSeconds(1)).pass("x")), "version 3 has no authentication"),
                 Arguments.of(List.of(spec().addresses("fd00::1")), "version 2 carries only IPv4 addresses"),
                 Arguments.of(List.of(spec().unicast("fd00::1")), "must be in the instance's address family"),
-                Arguments.of(List.of(spec().group("ff02::12")), "is not a multicast group in the instance's address family"),
+                Arguments.of(
+                        List.of(spec().group("ff02::12")), "is not a multicast group in the instance's address family"),
                 Arguments.of(List.of(spec().group("10.0.0.1")), "10.0.0.1 is not a multicast group"),
                 Arguments.of(List.of(spec().unicast("10.0.0.1", 0, 255, 255)), "the TTL must be 1..255, not 0"),
                 Arguments.of(List.of(spec().source("fd00::1")), "must be in the instance's address family"));

@@ -129,7 +129,8 @@ public final class ControlCommands {
         }));
         commands.put("sign", _ -> {
             if (config.get().peers().signAdverts() == HoldfastConfig.SignAdverts.NEVER) {
-                throw new ControlException("signing is disabled, because this host's configuration sets peers.sign-adverts = never");
+                throw new ControlException(
+                        "signing is disabled, because this host's configuration sets peers.sign-adverts = never");
             }
             peers.membership().startSigning();
             return new ControlServer.Empty();
@@ -161,9 +162,8 @@ public final class ControlCommands {
             String lost, ClusterMonitor monitor, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)
             throws ControlException, InterruptedException {
         if (!config.peers().isEnabled()) {
-            throw new ControlException(
-                    "a prediction requires the other agents, but this host has"
-                            + " no cluster token. For details, run: holdfast status");
+            throw new ControlException("a prediction requires the other agents, but this host has"
+                    + " no cluster token. For details, run: holdfast status");
         }
         Optional<Placements> placements = swarm.healer().flatMap(ControlCommands::fetchPlacements);
         ClusterReport cluster = requireStatus(monitor.refresh());

@@ -88,9 +88,12 @@ public final class HandoverHandler {
             case HANDED_OVER ->
                 result.successor().map(Object::toString).orElse("another host") + " took over after " + seconds;
             case NOBODY_FOLLOWED -> "no other host took over within " + seconds + ", so this host remains MASTER";
-            case NOT_MASTER -> "this host is in state " + result.state() + ", not MASTER, so there is nothing to hand over";
-            case OWN_ADDRESSES -> "no other host can take over, because the VIP is this host's own IP address (priority 255)";
-            case INTERRUPTED -> "the handover was interrupted after " + seconds + ", and this host is now in state " + result.state();
+            case NOT_MASTER ->
+                "this host is in state " + result.state() + ", not MASTER, so there is nothing to hand over";
+            case OWN_ADDRESSES ->
+                "no other host can take over, because the VIP is this host's own IP address (priority 255)";
+            case INTERRUPTED ->
+                "the handover was interrupted after " + seconds + ", and this host is now in state " + result.state();
         };
     }
 }

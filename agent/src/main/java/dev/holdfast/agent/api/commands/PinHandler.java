@@ -68,13 +68,17 @@ public record PinHandler(SwarmSupervisor swarm) {
                 .filter(candidate ->
                         candidate.pin().isPresent() && Request.of(candidate).equals(request))
                 .findFirst()
-                .orElseThrow(() -> new ControlException("the service has changed in the meantime; run the command again"));
+                .orElseThrow(
+                        () -> new ControlException("the service has changed in the meantime; run the command again"));
         require(docker(reconciler)
                 .addConstraint(
                         service.id(),
                         request.constraint(),
                         reconciler.world().nodeId().orElseThrow()));
-        LOG.info("Swarm: pinned service {} with the constraint {} at the operator's request", service.name(), request.constraint());
+        LOG.info(
+                "Swarm: pinned service {} with the constraint {} at the operator's request",
+                service.name(),
+                request.constraint());
         // A status right after this command must not repeat the warning.
         reconciler.query(new Query.ListServices());
         return new ControlServer.Empty();
@@ -87,8 +91,9 @@ public record PinHandler(SwarmSupervisor swarm) {
                         case WORKER -> "this host is a Swarm worker; run this command on a manager";
                         case INACTIVE -> "this host is not part of a Swarm, so it has no services to pin";
                         case DOCKER_DOWN -> "Docker is not responding on this host";
-                        default -> "services cannot be changed, because this host sees no"
-                                + " Swarm leader. For details, run: holdfast status";
+                        default ->
+                            "services cannot be changed, because this host sees no"
+                                    + " Swarm leader. For details, run: holdfast status";
                     });
         }
     }

@@ -59,7 +59,8 @@ public final class ControlClient {
             return ControlCodec.decodeResult(
                     exchange(socket, ControlCodec.encodeRequest(command, arguments)), resultType);
         } catch (IOException e) {
-            throw new ControlException("the process listening on " + socket + " is not a Holdfast agent of this version");
+            throw new ControlException(
+                    "the process listening on " + socket + " is not a Holdfast agent of this version");
         }
     }
 

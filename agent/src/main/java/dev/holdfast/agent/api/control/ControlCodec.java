@@ -61,7 +61,8 @@ final class ControlCodec {
     static <R> R decodeResult(String line, Class<R> type) throws IOException, ControlException {
         JsonNode response = JsonCodec.parse(line);
         if (!response.path("ok").asBoolean()) {
-            throw new ControlException(response.path("error").asText("the agent closed the connection without a response"));
+            throw new ControlException(
+                    response.path("error").asText("the agent closed the connection without a response"));
         }
         return JsonCodec.read(response.path("result"), type);
     }

@@ -189,8 +189,8 @@ public final class ControlServer implements AutoCloseable {
         /** Handles an oversized request. After an I/O error, which also arrives here, the reply is simply lost. */
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            replyOnce(
-                    () -> ControlCodec.encodeError("a request must be a single line of at most " + MAX_REQUEST_BYTES + " bytes"));
+            replyOnce(() -> ControlCodec.encodeError(
+                    "a request must be a single line of at most " + MAX_REQUEST_BYTES + " bytes"));
         }
 
         private void replyOnce(Supplier<byte[]> reply) {
@@ -226,7 +226,8 @@ public final class ControlServer implements AutoCloseable {
             return ControlCodec.encodeError(String.valueOf(e.getMessage()));
         } catch (RuntimeException | InterruptedException e) {
             LOG.error("A control command failed", e);
-            return ControlCodec.encodeError("internal error in the agent. For details, run: sudo journalctl -u holdfast");
+            return ControlCodec.encodeError(
+                    "internal error in the agent. For details, run: sudo journalctl -u holdfast");
         }
     }
 }

@@ -42,8 +42,8 @@ public final class RunDir implements Closeable {
      */
     public static RunDir acquire(Path directory) throws IOException {
         if (controlSocket(directory).toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_BYTES) {
-            throw new IOException("the run-dir path " + directory + " is too long, because a socket's path is limited to "
-                    + MAX_SOCKET_PATH_BYTES + " bytes");
+            throw new IOException("the run-dir path " + directory
+                    + " is too long, because a socket's path is limited to " + MAX_SOCKET_PATH_BYTES + " bytes");
         }
         return new RunDir(directory, DirectoryLock.acquire(directory, "run-dir", "lock"));
     }

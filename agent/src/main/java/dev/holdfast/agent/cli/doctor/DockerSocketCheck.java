@@ -119,7 +119,8 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
         return names.isEmpty()
                 ? Optional.empty()
                 : Optional.of("IP protocol 50 (ESP), which encrypted overlay networks need between the hosts ("
-                        + Excerpt.join(", ", names) + "). To allow it in ufw, run: sudo ufw allow proto esp from NETWORK");
+                        + Excerpt.join(", ", names)
+                        + "). To allow it in ufw, run: sudo ufw allow proto esp from NETWORK");
     }
 
     /** Returns whether a missing socket is a problem: Docker is installed, or an instance requires a Swarm. */

@@ -46,10 +46,7 @@ final class InterfaceCheck {
         InterfaceInfo nic = found.get();
         if (!nic.up()) {
             return List.of(new Finding(
-                    FindingCode.INTERFACE_DOWN,
-                    name,
-                    "Interface " + name + " is down",
-                    "ip link set " + name + " up"));
+                    FindingCode.INTERFACE_DOWN, name, "Interface " + name + " is down", "ip link set " + name + " up"));
         }
         if (!nic.carrier()) {
             return List.of(new Finding(
@@ -158,7 +155,8 @@ final class InterfaceCheck {
                 FindingCode.VIP_IS_SOURCE,
                 vip.address().toString(),
                 "Outgoing connections from this host use the VIP " + vip.address() + " as their source address",
-                "They will break at the next failover. The kernel prefers the VIP because it was added to " + device + " before " + ownAddress + ".",
+                "They will break at the next failover. The kernel prefers the VIP because it was added to " + device
+                        + " before " + ownAddress + ".",
                 "sysctl -w net/ipv4/conf/" + device + "/promote_secondaries=1 && ip address del " + vip.address() + "/"
                         + vip.prefixLength() + " dev " + device
                         + "   # the agent adds the VIP again immediately; configure it as a /32 to prevent this");
@@ -167,7 +165,8 @@ final class InterfaceCheck {
     private static Finding lifetimeAdvertisedFinding(InstanceSpec spec, VipAddress vip, ConfigFix fix) {
         String remedy = fix.hocon()
                 ? fix.editCommand("set vip-lifetime = off in " + spec.name())
-                : "holdfast import " + fix.file() + "   # switch to the converted file, and set vip-lifetime = off in " + spec.name();
+                : "holdfast import " + fix.file() + "   # switch to the converted file, and set vip-lifetime = off in "
+                        + spec.name();
         return new Finding(
                 FindingCode.VIP_LIFETIME_ADVERTISED,
                 vip.address().toString(),

@@ -48,16 +48,15 @@ final class OtherRoutersCheck {
             }
         }
         if (!foreignRouters.isEmpty()) {
-            findings.add(
-                    new Finding(
-                            FindingCode.VRID_IN_USE,
-                            spec.name(),
-                            "Another router uses the same virtual router ID as " + spec.name(),
-                            joined(foreignRouters) + " advertises ID " + id + " on " + spec.interfaceName()
-                                    + " for " + joined(foreignAddresses) + ".",
-                            fix.setKeyCommand(spec.name(), "virtual-router-id", nextFreeId(adverts, id))
-                                    + "   # on all hosts; stop the BACKUPs first and start"
-                                    + " them last, so that only one host owns the VIP"));
+            findings.add(new Finding(
+                    FindingCode.VRID_IN_USE,
+                    spec.name(),
+                    "Another router uses the same virtual router ID as " + spec.name(),
+                    joined(foreignRouters) + " advertises ID " + id + " on " + spec.interfaceName() + " for "
+                            + joined(foreignAddresses) + ".",
+                    fix.setKeyCommand(spec.name(), "virtual-router-id", nextFreeId(adverts, id))
+                            + "   # on all hosts; stop the BACKUPs first and start"
+                            + " them last, so that only one host owns the VIP"));
         }
         if (masters.size() > 1) {
             findings.add(new Finding(
@@ -92,8 +91,8 @@ final class OtherRoutersCheck {
                         FindingCode.KEEPALIVED_CONFLICT,
                         spec.name(),
                         "keepalived is still enabled",
-                        "After the next boot, its instance " + other.name() + " will compete for the VIP of " + spec.name()
-                                + ".",
+                        "After the next boot, its instance " + other.name() + " will compete for the VIP of "
+                                + spec.name() + ".",
                         "systemctl disable --now keepalived"))
                 .toList();
     }
@@ -113,8 +112,8 @@ final class OtherRoutersCheck {
                                 FindingCode.KEEPALIVED_CONFLICT,
                                 spec.name(),
                                 "keepalived is running on this host, and conflicts with " + spec.name(),
-                                "Its instance " + other.name() + " also uses virtual router ID " + spec.virtualRouterId()
-                                        + " on " + spec.interfaceName() + ".",
+                                "Its instance " + other.name() + " also uses virtual router ID "
+                                        + spec.virtualRouterId() + " on " + spec.interfaceName() + ".",
                                 "systemctl disable --now keepalived && systemctl enable --now holdfast   # this also stops everything else that keepalived does on this host"))
                 .toList();
     }

@@ -109,7 +109,8 @@ final class SystemSettingsCheck {
                 FindingCode.NETWORKD_REMOVES_VIP,
                 interfaceName,
                 "systemd-networkd removes the VIP whenever it restarts",
-                "It manages " + interfaceName + " through " + file.get() + ", and deletes addresses that it did not configure.",
+                "It manages " + interfaceName + " through " + file.get()
+                        + ", and deletes addresses that it did not configure.",
                 "mkdir -p " + dropInDirectory + " && printf '[Network]\\nKeepConfiguration=static\\n' > "
                         + dropInDirectory + "/holdfast.conf && networkctl reload"));
     }

@@ -125,8 +125,8 @@ public record EnvironmentSettings(Map<Variable, String> values) {
         try (InputStream in = Files.newInputStream(Path.of(file))) {
             return new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8).strip();
         } catch (IOException | InvalidPathException e) {
-            throw new IllegalArgumentException(
-                    "cannot read the file named by " + variable + FILE_SUFFIX + "; mount it into the container with -v");
+            throw new IllegalArgumentException("cannot read the file named by " + variable + FILE_SUFFIX
+                    + "; mount it into the container with -v");
         }
     }
 

@@ -168,9 +168,8 @@ public final class InitDefaults {
                 throw new IllegalArgumentException("\"" + node + "\" is not NAME or NAME=PRIORITY");
             }
             if (priorities.containsKey(name)) {
-                throw new IllegalArgumentException(
-                        name + " is listed twice, but each host needs a unique name. To"
-                                + " rename a host, run: sudo hostnamectl set-hostname NAME");
+                throw new IllegalArgumentException(name + " is listed twice, but each host needs a unique name. To"
+                        + " rename a host, run: sudo hostnamectl set-hostname NAME");
             }
             if (priority < 1) {
                 throw new IllegalArgumentException(

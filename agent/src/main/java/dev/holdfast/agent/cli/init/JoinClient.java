@@ -77,7 +77,8 @@ public final class JoinClient implements AutoCloseable {
             if (refusal.equals(Optional.of(PeerRefusal.WRONG_TOKEN))) {
                 throw new InitRefusedException(
                         InitRefusal.WRONG_TOKEN,
-                        memberHost + " uses a different cluster token; to print it, run 'sudo holdfast token' on that host");
+                        memberHost
+                                + " uses a different cluster token; to print it, run 'sudo holdfast token' on that host");
             }
             Duration timeout = refusal.equals(Optional.of(PeerRefusal.UNREACHABLE)) ? UNREACHABLE_TIMEOUT : TIMEOUT;
             if (System.nanoTime() - start > timeout.toNanos()) {

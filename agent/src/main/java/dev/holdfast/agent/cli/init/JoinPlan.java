@@ -49,7 +49,8 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
     public String chooseName(String requestedName, boolean explicit) throws InitRefusedException {
         if (explicit && isTaken(requestedName) && reachableMembers.contains(requestedName)) {
             throw new InitRefusedException(
-                    InitRefusal.NAME_TAKEN, "a running member is already named " + requestedName + "; choose a different name with --node");
+                    InitRefusal.NAME_TAKEN,
+                    "a running member is already named " + requestedName + "; choose a different name with --node");
         }
         String name = requestedName;
         for (int number = 2; !explicit && isTaken(name); number++) {

@@ -155,7 +155,8 @@ public final class SwarmSupervisor implements AutoCloseable {
 
     /** Returns the healing loop for a command that cannot do without it. */
     public Reconciler requireHealer() throws ControlException {
-        return healer().orElseThrow(() -> new ControlException("Swarm monitoring is disabled (swarm.enabled is false)"));
+        return healer().orElseThrow(
+                        () -> new ControlException("Swarm monitoring is disabled (swarm.enabled is false)"));
     }
 
     /**

@@ -184,9 +184,11 @@ public final class Membership {
         MemberList kept = loadFor(cluster);
         if (!hasKnownToken(cluster) && !list.equals(MemberList.EMPTY)) {
             if (isSameCluster(cluster)) {
-                LOG.warn("Peers: the cluster token has changed; keeping the cluster settings and rebuilding the member list");
+                LOG.warn(
+                        "Peers: the cluster token has changed; keeping the cluster settings and rebuilding the member list");
             } else {
-                LOG.warn("Peers: this host now belongs to a different cluster; discarding the previous members and settings");
+                LOG.warn(
+                        "Peers: this host now belongs to a different cluster; discarding the previous members and settings");
             }
             writerTokenIds = Set.of();
         }
@@ -216,7 +218,9 @@ public final class Membership {
         writerTokenIds = acceptedTokenIds;
         fileUpToDate = false;
         store(list().resetTo(verifiedMembers, System.currentTimeMillis()));
-        LOG.warn("Peers: the old cluster token was removed, so the member list was reset to: {}", new TreeSet<>(verifiedMembers));
+        LOG.warn(
+                "Peers: the old cluster token was removed, so the member list was reset to: {}",
+                new TreeSet<>(verifiedMembers));
         return true;
     }
 
@@ -321,7 +325,8 @@ public final class Membership {
         MemberList withHost = withEntryIfNeverJoined(host, address, configuredNames);
         String name = requireEntry(withHost, host, address).name();
         if (runningAgents().contains(name)) {
-            throw new ControlException("host-running: Holdfast is still running on " + name + ". Stop it first, and then run holdfast forget on another host");
+            throw new ControlException("host-running: Holdfast is still running on " + name
+                    + ". Stop it first, and then run holdfast forget on another host");
         }
         store(withHost.forget(name));
         requireChanged(!list().hasMember(name));
@@ -351,8 +356,8 @@ public final class Membership {
                 .filter(entry -> entry.name().equals(host)
                         || (address.isPresent() && entry.details().hasAddress(address.get())))
                 .max(Comparator.comparing(Member::isMember))
-                .orElseThrow(() -> new ControlException(
-                        "unknown-host: " + host + " is not a cluster member. To remove a Swarm node, use docker node rm"));
+                .orElseThrow(() -> new ControlException("unknown-host: " + host
+                        + " is not a cluster member. To remove a Swarm node, use docker node rm"));
     }
 
     private boolean isRouterOrSeed(InetAddress address) {
@@ -376,10 +381,9 @@ public final class Membership {
                 .sorted()
                 .toList();
         if (!nonMembers.isEmpty()) {
-            throw new ControlException(
-                    "not-joined: " + String.join(", ", nonMembers)
-                            + " takes part in VRRP but is not a cluster member. Run holdfast join on that host, or"
-                            + " run holdfast forget here if it no longer exists");
+            throw new ControlException("not-joined: " + String.join(", ", nonMembers)
+                    + " takes part in VRRP but is not a cluster member. Run holdfast join on that host, or"
+                    + " run holdfast forget here if it no longer exists");
         }
         List<String> unreachable = list().members().stream()
                 .map(Member::name)
@@ -463,7 +467,8 @@ public final class Membership {
                     before.entry(entry.name()).map(Member::generation).orElse(0L);
             // The generation increases only when a host joins or is removed.
             if (entry.generation() > previousGeneration) {
-                LOG.info("Peers: {} {}", entry.name(), entry.isMember() ? "has joined" : "was removed from the cluster");
+                LOG.info(
+                        "Peers: {} {}", entry.name(), entry.isMember() ? "has joined" : "was removed from the cluster");
             }
         }
         if (next.signing() != before.signing()) {

@@ -164,7 +164,8 @@ final class PeerInbox {
                     host.sharedSettings().toHocon().lines().toList(), membership.list(), membership.runningAgents());
         } catch (ConfigException e) {
             return new PeerReply.Refused(
-                    FindingCode.CONFIGURATION_REJECTED.label(), "its configuration file is invalid; run holdfast check on that host");
+                    FindingCode.CONFIGURATION_REJECTED.label(),
+                    "its configuration file is invalid; run holdfast check on that host");
         }
     }
 

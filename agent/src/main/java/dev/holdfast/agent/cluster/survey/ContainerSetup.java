@@ -94,15 +94,19 @@ public record ContainerSetup(
     public List<Finding> checkAccess(String host, boolean needsDocker) {
         List<Finding> findings = new ArrayList<>();
         if (!hostNetwork) {
-            findings.add(misconfigured("network", "The container lacks --network host", "Holdfast needs it to manage the host's interfaces."));
+            findings.add(misconfigured(
+                    "network",
+                    "The container lacks --network host",
+                    "Holdfast needs it to manage the host's interfaces."));
         }
         if (needsDocker && lacksSocket) {
-            findings.add(new Finding(
-                    FindingCode.CONTAINER_LIMITED,
-                    "socket",
-                    "Holdfast on " + host + " cannot recover the Swarm",
-                    "Docker's socket is not mounted in its container.",
-                    "Recreate the container with -v /var/run/docker.sock:/var/run/docker.sock, or set swarm.enabled = false."));
+            findings.add(
+                    new Finding(
+                            FindingCode.CONTAINER_LIMITED,
+                            "socket",
+                            "Holdfast on " + host + " cannot recover the Swarm",
+                            "Docker's socket is not mounted in its container.",
+                            "Recreate the container with -v /var/run/docker.sock:/var/run/docker.sock, or set swarm.enabled = false."));
         }
         return findings;
     }

@@ -190,13 +190,13 @@ public record HostSurvey(
         if (!nic.carrier()) {
             throw new InitRefusedException(
                     InitRefusal.NO_LINK,
-                    "cannot check whether the VIP is already in use: " + nic.name()
-                            + " has no link; connect it first");
+                    "cannot check whether the VIP is already in use: " + nic.name() + " has no link; connect it first");
         }
         if (isPeerPortOpen(vip)) {
             throw new InitRefusedException(
                     InitRefusal.CLUSTER_RUNS,
-                    "Holdfast already manages " + vip + " on another host. To add this host to that cluster, run: sudo holdfast join " + vip);
+                    "Holdfast already manages " + vip
+                            + " on another host. To add this host to that cluster, run: sudo holdfast join " + vip);
         }
         Set<ObservedAdvert> adverts = listenForAdverts(nic, vip.family(), LISTEN_TIME);
         boolean isAdvertised =

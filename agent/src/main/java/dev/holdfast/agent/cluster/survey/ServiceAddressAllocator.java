@@ -121,6 +121,7 @@ public final class ServiceAddressAllocator {
     }
 
     private static ControlException inUse(IpAddress address) {
-        return new ControlException("address-in-use: another host or router already uses " + address + "; choose a free IP address outside the DHCP range");
+        return new ControlException("address-in-use: another host or router already uses " + address
+                + "; choose a free IP address outside the DHCP range");
     }
 }

@@ -64,7 +64,8 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
             case HOLDFAST ->
                 throw new InitRefusedException(
                         InitRefusal.ADDRESS_IS_HERE,
-                        "Holdfast is already running on this host and owns " + vip + "; run sudo holdfast status for details");
+                        "Holdfast is already running on this host and owns " + vip
+                                + "; run sudo holdfast status for details");
             case KEEPALIVED ->
                 throw new InitRefusedException(
                         InitRefusal.ADDRESS_IS_HERE,
@@ -85,7 +86,8 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
 
     /** Tells how {@code init} gets the configuration of a keepalived that runs in a container. */
     public static String describeMissingKeepalivedConf() {
-        return "There is no " + DefaultPaths.KEEPALIVED_CONF + " on this host. If keepalived runs in a container, copy its"
+        return "There is no " + DefaultPaths.KEEPALIVED_CONF
+                + " on this host. If keepalived runs in a container, copy its"
                 + " configuration directory to the host:"
                 + " sudo docker cp NAME:/etc/keepalived /etc/. Then run init without --vip"
                 + (OwnContainer.exists() ? ", and with -v /etc/keepalived:/etc/keepalived." : ".");
@@ -125,13 +127,14 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
         if (master.settings().authentication().isEmpty()) {
             throw new InitRefusedException(
                     InitRefusal.ADVERTS_SIGNED,
-                    messagePrefix + "and signs its advertisements. If that host runs Holdfast, run: sudo holdfast join " + vip
-                            + ". Otherwise copy its configuration and its keys to this host");
+                    messagePrefix + "and signs its advertisements. If that host runs Holdfast, run: sudo holdfast join "
+                            + vip + ". Otherwise copy its configuration and its keys to this host");
         }
         if (requestedId.isPresent() && requestedId.get() != master.virtualRouterId()) {
             throw new InitRefusedException(
                     InitRefusal.OTHER_ID,
-                    messagePrefix + "with virtual router ID " + master.virtualRouterId() + ". With ID " + requestedId.get() + ", both hosts would own the VIP");
+                    messagePrefix + "with virtual router ID " + master.virtualRouterId() + ". With ID "
+                            + requestedId.get() + ", both hosts would own the VIP");
         }
         if (unicast && !master.settings().unicast()) {
             throw new InitRefusedException(

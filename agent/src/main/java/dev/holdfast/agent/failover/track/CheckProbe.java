@@ -49,8 +49,8 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
             onResult.accept(task.get(config.timeout().toNanos(), TimeUnit.NANOSECONDS));
         } catch (TimeoutException e) {
             worker.interrupt();
-            onResult.accept(
-                    ProbeResult.of(false, "no response within " + config.timeout().toMillis() + " ms"));
+            onResult.accept(ProbeResult.of(
+                    false, "no response within " + config.timeout().toMillis() + " ms"));
         } catch (ExecutionException e) {
             onResult.accept(ProbeResult.of(false, describe(Objects.requireNonNullElse(e.getCause(), e))));
         } catch (InterruptedException e) {

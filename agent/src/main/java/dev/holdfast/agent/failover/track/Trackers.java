@@ -210,7 +210,11 @@ public final class Trackers implements AutoCloseable {
             return Optional.empty();
         }
         TrackerStatus status = new TrackerStatus(
-                "services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, Optional.of("another host is better able to serve the VIP"));
+                "services",
+                TrackerKind.SWARM,
+                RiseFall.State.DOWN,
+                0,
+                Optional.of("another host is better able to serve the VIP"));
         int penalty = -TrackerState.MAX_WEIGHT;
         return Optional.of(new TrackerEffect(status, penalty, penalty, /* fault= */ false));
     }

@@ -116,7 +116,9 @@ final class AlertPolicy {
                 || history.notices().stream().anyMatch(notice -> !isRecovery(notice));
         urgentSince = urgent ? Optional.of(urgentSince.orElse(now)) : Optional.empty();
         List<String> waitingGroups = Stream.concat(
-                        history.notices().stream().filter(AlertPolicy::isRecovery).map(_ -> HOST_GROUP),
+                        history.notices().stream()
+                                .filter(AlertPolicy::isRecovery)
+                                .map(_ -> HOST_GROUP),
                         unsent.stream().map(AlertPolicy::groupOf))
                 .distinct()
                 .toList();
@@ -131,8 +133,8 @@ final class AlertPolicy {
         }
 
         MessageComposer composer = new MessageComposer(problems, history, now.wall());
-        boolean recoveryStopped =
-                unsent.stream().anyMatch(problem -> isStoppedRecovery(problem.finding().code()));
+        boolean recoveryStopped = unsent.stream()
+                .anyMatch(problem -> isStoppedRecovery(problem.finding().code()));
         Duration wait = awaitsHealer(presence) && !recoveryStopped ? DECISION_WAIT : GROUP_WAIT;
         if (urgentSince.filter(since -> since.hasReachedAge(wait, now)).isPresent()) {
             List<Problem> errors = causedByErrors(unsent);
@@ -167,8 +169,8 @@ final class AlertPolicy {
         // The notification about a recovery also says what it has resolved.
         boolean awaitsRecovery = hasRecovered || problems.report().has(FindingCode.RECOVERY_IN_PROGRESS);
         List<Alert> resolved = over.stream()
-                .filter(alert ->
-                        !isEnding(alert.group(), gone, now) && !(awaitsRecovery && alert.group().equals(HOST_GROUP)))
+                .filter(alert -> !isEnding(alert.group(), gone, now)
+                        && !(awaitsRecovery && alert.group().equals(HOST_GROUP)))
                 .toList();
         if (!resolved.isEmpty()) {
             return Optional.of(composer.resolved(resolved));
@@ -272,10 +274,13 @@ final class AlertPolicy {
                         .filter(problem -> problem.finding().code() == FindingCode.HOST_UNREACHABLE)
                         .anyMatch(problem -> problem.stage() == Problem.Stage.PENDING
                                 || problem.goneSince().isPresent()
-                                || (problem.isFiring() && history.failovers().stream()
-                                        .anyMatch(failover -> MessageComposer.follows(failover, problem, problems))));
+                                || (problem.isFiring()
+                                        && history.failovers().stream()
+                                                .anyMatch(failover ->
+                                                        MessageComposer.follows(failover, problem, problems))));
         return !hostComesOrGoes
-                && history.failovers().stream().anyMatch(failover -> failover.age().compareTo(RESOLVE_WAIT) >= 0);
+                && history.failovers().stream()
+                        .anyMatch(failover -> failover.age().compareTo(RESOLVE_WAIT) >= 0);
     }
 
     static String groupOf(Problem problem) {

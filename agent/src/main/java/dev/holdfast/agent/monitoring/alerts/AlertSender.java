@@ -98,11 +98,11 @@ final class AlertSender {
     /** Classifies an exception. Its message is never used, because that may quote the secret URL. */
     private static DeliveryFailure toFailure(Throwable cause) {
         return switch (cause) {
-            case UnknownHostException _ -> new DeliveryFailure(Reason.UNKNOWN_HOST, "the receiver's host name cannot be resolved");
+            case UnknownHostException _ ->
+                new DeliveryFailure(Reason.UNKNOWN_HOST, "the receiver's host name cannot be resolved");
             case SSLException _, GeneralSecurityException _ ->
                 DeliveryFailure.ofTls(HostCertificates.isMissingFromContainer());
-            default ->
-                new DeliveryFailure(Reason.UNREACHABLE, "the receiver is unreachable or closed the connection");
+            default -> new DeliveryFailure(Reason.UNREACHABLE, "the receiver is unreachable or closed the connection");
         };
     }
 

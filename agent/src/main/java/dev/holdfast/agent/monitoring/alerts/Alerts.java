@@ -77,7 +77,8 @@ public final class Alerts {
         Thread.ofVirtual().name("alerts-former").start(() -> {
             try {
                 webhook.deliver(former, message)
-                        .ifPresent(failure -> LOG.warn("Could not notify the previous alert URL that it has been replaced: {}", failure));
+                        .ifPresent(failure -> LOG.warn(
+                                "Could not notify the previous alert URL that it has been replaced: {}", failure));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

@@ -129,8 +129,8 @@ final class MessageComposer {
                 unsent.stream().map(Problem::finding).distinct().toList();
         boolean hostIsDown = report.isAboutDownHost(main.finding());
         if (hostIsDown) {
-            lines.add(self() + " cannot reach "
-                    + Presence.names(report.presence().down()) + ".");
+            lines.add(
+                    self() + " cannot reach " + Presence.names(report.presence().down()) + ".");
         } else {
             lines.add(
                     hasOwnTitle
@@ -153,11 +153,7 @@ final class MessageComposer {
         lines.addAll(describe(report.findings()
                 .filter(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS)
                 .toList()));
-        unsent.stream()
-                .map(Problem::cause)
-                .distinct()
-                .limit(MAX_ITEMS)
-                .forEach(cause -> lines.addAll(actions(cause)));
+        unsent.stream().map(Problem::cause).distinct().limit(MAX_ITEMS).forEach(cause -> lines.addAll(actions(cause)));
     }
 
     private void addNotices(List<Event> notices) {
@@ -170,8 +166,8 @@ final class MessageComposer {
     private void addResolved(List<Alert> over) {
         resolved.addAll(over);
         Map<Boolean, List<Alert>> byKind = distinct(over).stream()
-                .collect(Collectors.partitioningBy(
-                        alert -> describeReturn(alert).isPresent()));
+                .collect(
+                        Collectors.partitioningBy(alert -> describeReturn(alert).isPresent()));
         boolean hasHost = over.stream().anyMatch(MessageComposer::isAboutHost);
         lines.add(oneLine(byKind.getOrDefault(true, List.of()).stream().map(this::describeEnd)));
         List<Alert> others = byKind.getOrDefault(false, List.of());
@@ -214,7 +210,8 @@ final class MessageComposer {
             return "Resolved: " + TextFormat.joinWithAnd(hosts) + " are reachable again";
         }
         List<Alert> alerts = distinct(over);
-        Optional<Alert> host = alerts.stream().filter(MessageComposer::isAboutHost).findFirst();
+        Optional<Alert> host =
+                alerts.stream().filter(MessageComposer::isAboutHost).findFirst();
         if (host.isPresent()) {
             return "Resolved: " + describeReturn(host.get()).orElse(describeAbsence(host.get()));
         }

@@ -72,8 +72,7 @@ final class FirewallMeasurement {
     Report run(ClusterReport cluster) {
         List<InstanceSpec> specs = plan.config().vrrp().specs();
         if (peers.hosts().channelDisabled()) {
-            return new Report(
-                    List.of(), List.of("traffic between the hosts (this host has no cluster token)"));
+            return new Report(List.of(), List.of("traffic between the hosts (this host has no cluster token)"));
         }
         // The status does not show which host has a link-local address, so every agent is tried for each.
         List<InetAddress> linkLocal = specs.stream()
@@ -127,8 +126,8 @@ final class FirewallMeasurement {
         for (InstanceSpec spec : specs) {
             RequiredTraffic adverts = RequiredTraffic.ofAdverts(spec);
             if (!testedKeys.contains(deduplicationKey(adverts, plan.ifindex(spec), spec.family()))) {
-                untestedNotes.add(
-                        adverts.describe() + " on " + spec.interfaceName() + " (no other agent is known on that network)");
+                untestedNotes.add(adverts.describe() + " on " + spec.interfaceName()
+                        + " (no other agent is known on that network)");
             }
         }
         if (!plan.swarmTraffic().stream().allMatch(traffic -> testedKeys.contains(traffic.id()))) {
@@ -263,7 +262,8 @@ final class FirewallMeasurement {
         if (wasSent || droppedBySender || Errno.ENOBUFS.is(errno)) {
             lost.add(new LostPacket(traffic, sender.name(), receiver.name(), remoteAddress, inbound, droppedBySender));
         } else {
-            untestedNotes.add(traffic.describe() + ", because " + sender.name() + " cannot send them: " + Errno.describe(errno));
+            untestedNotes.add(
+                    traffic.describe() + ", because " + sender.name() + " cannot send them: " + Errno.describe(errno));
         }
     }
 

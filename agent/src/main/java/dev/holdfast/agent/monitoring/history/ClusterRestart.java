@@ -58,7 +58,8 @@ final class ClusterRestart {
                 ? (everyHost ? "All hosts" : names) + " restarted"
                 : "Holdfast restarted on " + (everyHost ? "all hosts" : names);
         Description text = Description.of("cluster", title + " after an unclean shutdown")
-                .and("The usual cause is a power failure. No agent could report the outage, so its duration is unknown.")
+                .and(
+                        "The usual cause is a power failure. No agent could report the outage, so its duration is unknown.")
                 .and("Run holdfast status, and check the logs of your stateful services.");
         return Optional.of(new LocalEvent(
                 LocalEvent.Phase.ONE_OFF,
@@ -71,6 +72,7 @@ final class ClusterRestart {
     /** Such an entry, written after the first host had started again, shows that one agent was running all along. */
     private static boolean isFromEarlierRun(LogEntry entry, Map<String, LogEntry> uncleanStarts) {
         LogEntry start = uncleanStarts.get(entry.host());
-        return start == null || (entry.logicalTime() < start.logicalTime() && !entry.runId().equals(start.runId()));
+        return start == null
+                || (entry.logicalTime() < start.logicalTime() && !entry.runId().equals(start.runId()));
     }
 }

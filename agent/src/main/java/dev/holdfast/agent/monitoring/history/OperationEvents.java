@@ -60,7 +60,8 @@ final class OperationEvents {
                 events.addAll(toEvents(entry, key, self, world));
             }
             if (entry.action() == Action.FORCE) {
-                for (LocalEvent outcome : findOutcome(entry, key, self, world, timeline).stream().toList()) {
+                for (LocalEvent outcome :
+                        findOutcome(entry, key, self, world, timeline).stream().toList()) {
                     recentKeys.add(outcome.key());
                     if (isNew(outcome.key(), timeline)) {
                         events.add(outcome);
@@ -208,8 +209,9 @@ final class OperationEvents {
         Description text = Description.of(self, self + " " + description.get());
         return Optional.of(
                 switch (entry.result()) {
-                    case FAILURE -> Description.of(self, "The " + entry.action().label() + " operation failed on " + self)
-                            .and("Error: " + entry.message() + ".");
+                    case FAILURE ->
+                        Description.of(self, "The " + entry.action().label() + " operation failed on " + self)
+                                .and("Error: " + entry.message() + ".");
                     case INCOMPLETE -> text.and("The agent stopped before the operation had completed.");
                     case UNKNOWN -> text.and("The agent stopped during the operation, so the result is unknown.");
                     default ->

@@ -283,11 +283,12 @@ final class Timeline {
         long logicalMillis = end.eventTime() - open.start().eventTime();
         boolean clocksAgree =
                 duration.isPositive() && Math.abs(logicalMillis - duration.toMillis()) <= CLOCK_TOLERANCE_MILLIS;
-        boolean wasWatched =
-                end.event().phase() == LocalEvent.Phase.END && !open.timekeepers().isEmpty();
+        boolean wasWatched = end.event().phase() == LocalEvent.Phase.END
+                && !open.timekeepers().isEmpty();
         String after = clocksAgree && wasWatched ? " after " + TextFormat.duration(duration) : "";
-        String title =
-                end.event().kind().isReturn() ? titleOf(end) + after : "Resolved" + after + ": " + titleOf(open.start());
+        String title = end.event().kind().isReturn()
+                ? titleOf(end) + after
+                : "Resolved" + after + ": " + titleOf(open.start());
         addItem(end, text -> Description.of(text.subject(), title), Duration.ZERO);
     }
 

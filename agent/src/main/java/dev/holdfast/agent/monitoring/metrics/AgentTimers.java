@@ -45,13 +45,20 @@ public final class AgentTimers {
     /** Records a healing action that has ended or was cancelled. */
     public void recordAction(Action action, Result result, Duration duration) {
         List<String> tags = List.of("action", action.label(), "result", result.label());
-        record(new Series("holdfast.swarm.action.duration", "Duration of recovery and repair actions in seconds, by action and result", tags), duration);
+        record(
+                new Series(
+                        "holdfast.swarm.action.duration",
+                        "Duration of recovery and repair actions in seconds, by action and result",
+                        tags),
+                duration);
     }
 
     /** Records one run of the health check with the given configured name. */
     public void recordCheck(TrackerKind kind, String name, boolean success, Duration duration) {
         List<String> tags = List.of("kind", kind.label(), "name", name, "result", success ? "success" : "failure");
-        record(new Series(CHECK_DURATION, "Duration of tracker checks in seconds, by tracker and result", tags), duration);
+        record(
+                new Series(CHECK_DURATION, "Duration of tracker checks in seconds, by tracker and result", tags),
+                duration);
     }
 
     /** Records a request to Docker. The endpoint becomes a tag, so it must not contain ids or names. */
@@ -62,7 +69,9 @@ public final class AgentTimers {
             case ApiReply.Failed<?> _, ApiReply.NotSent<?> _ -> "failure";
         };
         List<String> tags = List.of("method", method, "endpoint", endpoint, "result", result);
-        record(new Series("holdfast.docker.request.duration", "Duration of Docker API requests in seconds", tags), duration);
+        record(
+                new Series("holdfast.docker.request.duration", "Duration of Docker API requests in seconds", tags),
+                duration);
     }
 
     /** Sends the buffered samples, and all later ones, to the registry. Must be called only once. */

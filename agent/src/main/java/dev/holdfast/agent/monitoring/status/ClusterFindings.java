@@ -42,7 +42,8 @@ public final class ClusterFindings {
     /** How long a host must be down before {@code forget} is offered. Most hosts are back by then. */
     private static final Duration GONE_FOR_GOOD = Duration.ofHours(1);
 
-    static final String END_MAINTENANCE = "Run sudo holdfast maintenance off on one of the hosts to bring it back into service.";
+    static final String END_MAINTENANCE =
+            "Run sudo holdfast maintenance off on one of the hosts to bring it back into service.";
 
     /** The agents that should be running, whether they respond or not. */
     private final List<Agent> agents;
@@ -83,7 +84,12 @@ public final class ClusterFindings {
             findings.add(
                     switch (finding.code()) {
                         case SWARM_NO_LEADER -> QuorumFindings.explain(finding, presence);
-                        case NODE_DOWN, NODE_ON_HOLD, CHECK_PENDING, OVERLAY_BROKEN, DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST ->
+                        case NODE_DOWN,
+                                NODE_ON_HOLD,
+                                CHECK_PENDING,
+                                OVERLAY_BROKEN,
+                                DOCKER_RULES_MISSING,
+                                OVERLAY_PACKETS_LOST ->
                             finding.reworded(toAgentName(finding.subject(), agent), finding.title(), finding.detail());
                         default ->
                             finding.failingOn(finding.failsOn().stream()
@@ -219,8 +225,8 @@ public final class ClusterFindings {
         if (Math.abs(skew) > TOLERATED_SKEW_SECONDS) {
             String title = "The clocks of " + agent.name() + " and "
                     + agents.getFirst().name() + " differ";
-            String detail =
-                    "The clock of " + agent.name() + " is " + Math.abs(skew) + " s " + (skew > 0 ? "ahead." : "behind.");
+            String detail = "The clock of " + agent.name() + " is " + Math.abs(skew) + " s "
+                    + (skew > 0 ? "ahead." : "behind.");
             add(FindingCode.CLOCK_SKEW, agent.name(), title, detail);
         }
     }
@@ -294,7 +300,8 @@ public final class ClusterFindings {
             boolean readyOnlyInMaintenance =
                     !address.ready().isEmpty() && hostsInMaintenance.containsAll(address.ready());
             if (address.holders().isEmpty() && readyOnlyInMaintenance) {
-                String detail = "Its only ready containers are on hosts in maintenance mode: " + TextFormat.joinWithAnd(address.ready()) + ".";
+                String detail = "Its only ready containers are on hosts in maintenance mode: "
+                        + TextFormat.joinWithAnd(address.ready()) + ".";
                 add(
                         FindingCode.NO_MASTER,
                         address.address(),

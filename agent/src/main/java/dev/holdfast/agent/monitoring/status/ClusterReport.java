@@ -27,7 +27,12 @@ import java.util.stream.Stream;
  * @param serviceList the Swarm's services, from the host that knows them best; empty if no manager has reported them
  * @param at when the report was created
  */
-public record ClusterReport(List<Agent> agents, List<Finding> problems, List<AddressHolder> addresses, Optional<ServiceList> serviceList, Instant at) {
+public record ClusterReport(
+        List<Agent> agents,
+        List<Finding> problems,
+        List<AddressHolder> addresses,
+        Optional<ServiceList> serviceList,
+        Instant at) {
     /** The summary can be short, because the full list of problems follows it. */
     private static final int MAX_HEADLINES = 3;
 
@@ -324,7 +329,10 @@ public record ClusterReport(List<Agent> agents, List<Finding> problems, List<Add
     }
 
     public boolean areServicesKnown() {
-        return !isLeaderless() && !has(FindingCode.SERVICE_STARTING) && !has(FindingCode.CHECK_PENDING) && !has(FindingCode.RECOVERY_IN_PROGRESS);
+        return !isLeaderless()
+                && !has(FindingCode.SERVICE_STARTING)
+                && !has(FindingCode.CHECK_PENDING)
+                && !has(FindingCode.RECOVERY_IN_PROGRESS);
     }
 
     /** Returns whether there is a Swarm, and no host can list its nodes and services now. */

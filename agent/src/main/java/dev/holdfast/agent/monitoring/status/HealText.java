@@ -43,13 +43,15 @@ final class HealText {
         text.append(lineIfPresent("Services: ", swarm.services().map(ServicesReport::text)));
         text.append(prefixIfPresent(
                 "Conditions for a forced recovery:\n", lines(swarm.force().conditions(), HealText::formatCondition)));
-        text.append("Forced recoveries: " + swarm.force().attempts() + " consecutive; " + formatLastForce(swarm.force(), now) + "\n");
+        text.append("Forced recoveries: " + swarm.force().attempts() + " consecutive; "
+                + formatLastForce(swarm.force(), now) + "\n");
         text.append(lineIfPresent("Actions blocked since the agent started: ", TextFormat.counts(swarm.refusals())));
 
         swarm.membership().leader().ifPresent(leader -> text.append("Leader: " + leader + "\n"));
         text.append(lines(swarm.membership().managers(), manager -> "Manager: " + formatManager(manager)));
         SwarmSummary.faultTolerance(Stream.of(swarm)).ifPresent(spare -> text.append(formatFaultTolerance(spare)));
-        report.repairs().ifPresent(repairs -> text.append(prefixIfPresent("Repairs:\n", formatRulePlans(repairs, clock))));
+        report.repairs()
+                .ifPresent(repairs -> text.append(prefixIfPresent("Repairs:\n", formatRulePlans(repairs, clock))));
 
         return text.toString();
     }
@@ -65,7 +67,9 @@ final class HealText {
         for (RepairReport.RuleStatus rule : repairs.rules()) {
             if (!rule.decision().isIdle()) {
                 text.append("  " + rule.name() + ": " + formatPlan(rule.decision()) + "\n");
-                rule.decision().waitingUntil().ifPresent(until -> text.append("    until: " + TextFormat.localTime(until, clock) + "\n"));
+                rule.decision()
+                        .waitingUntil()
+                        .ifPresent(until -> text.append("    until: " + TextFormat.localTime(until, clock) + "\n"));
             }
         }
         return text.toString();
@@ -91,7 +95,8 @@ final class HealText {
     }
 
     private static String formatCondition(ForceStatus.ConditionStatus condition) {
-        String objection = condition.objection().map(text -> " Currently: " + text).orElse("");
+        String objection =
+                condition.objection().map(text -> " Currently: " + text).orElse("");
         return (condition.holds() ? "  yes  " : "  no   ") + condition.text() + objection;
     }
 

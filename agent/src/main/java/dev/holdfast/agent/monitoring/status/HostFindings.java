@@ -115,7 +115,11 @@ public final class HostFindings {
         }
         status.alerts().failing().forEach((receiver, error) -> {
             String title = status.node() + " could not deliver its last notification via " + receiver;
-            add(FindingCode.ALERTS_FAILING, receiver, title, "You may miss alerts until this is fixed. Error: " + error + ".");
+            add(
+                    FindingCode.ALERTS_FAILING,
+                    receiver,
+                    title,
+                    "You may miss alerts until this is fixed. Error: " + error + ".");
         });
     }
 
@@ -169,7 +173,8 @@ public final class HostFindings {
             if (isFirstForAddress) {
                 String address = conflict.address().toString();
                 String title = status.node() + " and another device are both using VIP " + address;
-                String detail = "Clients may reach either of them. The other device has the MAC address " + conflict.mac() + ".";
+                String detail = "Clients may reach either of them. The other device has the MAC address "
+                        + conflict.mac() + ".";
                 add(FindingCode.VIP_CONFLICT, address, title, detail);
             }
         }
@@ -209,12 +214,14 @@ public final class HostFindings {
                 .flatMap(effect -> effect.tracker().detail().stream())
                 .collect(Collectors.joining("; "));
         String title = status.node() + " cannot own " + summarize(vrrp.spec().addresses());
-        String detail = "VRRP instance " + name + " is in the FAULT state: " + cause + TextFormat.parenthesized(details) + ".";
+        String detail =
+                "VRRP instance " + name + " is in the FAULT state: " + cause + TextFormat.parenthesized(details) + ".";
         add(FindingCode.INSTANCE_FAULT, name, title, detail);
     }
 
     private void addNatProblem(InstanceSpec spec, RefusedSender sender) {
-        String title = status.node() + " is rejecting VRRP advertisements for " + spec.name() + " from " + sender.host();
+        String title =
+                status.node() + " is rejecting VRRP advertisements for " + spec.name() + " from " + sender.host();
         String detail =
                 "A NAT rule (SNAT or MASQUERADE) on the sender is probably rewriting their source address, so both hosts may own "
                         + summarize(spec.addresses()) + ".";
@@ -233,7 +240,8 @@ public final class HostFindings {
                     + ", to give it the same cluster token (in a container, set the same HOLDFAST_TOKEN);"
                     + " if it is not one of your hosts, change its virtual router ID instead";
         } else {
-            remedy = "sudoedit " + status.configuration().file() + "   # use the same VRRP settings on both hosts, and then run sudo holdfast reload";
+            remedy = "sudoedit " + status.configuration().file()
+                    + "   # use the same VRRP settings on both hosts, and then run sudo holdfast reload";
         }
         add(
                 FindingCode.ADVERTISEMENTS_REJECTED,
@@ -273,7 +281,8 @@ public final class HostFindings {
         return switch (sender.reason()) {
             case AUTH_TYPE, AUTH_DATA -> host + "uses a different password for " + instance;
             case HMAC_MISSING -> host + "does not sign its advertisements for " + instance;
-            case HMAC_BAD, HMAC_UNKNOWN_KEY, HMAC_MALFORMED -> host + "uses a different cluster token or signing key for " + instance;
+            case HMAC_BAD, HMAC_UNKNOWN_KEY, HMAC_MALFORMED ->
+                host + "uses a different cluster token or signing key for " + instance;
             case HMAC_REPLAY -> host + "sends replayed advertisements for " + instance;
             case VERSION -> host + "uses a different VRRP version for " + instance;
             case ADVERT_INTERVAL, ZERO_INTERVAL -> host + "uses a different advertisement interval for " + instance;
@@ -298,9 +307,11 @@ public final class HostFindings {
     private void checkConfiguration(AgentStatus.Configuration configuration) {
         if (configuration.reloadError().isPresent()) {
             String title = "The configuration file on " + status.node() + " was rejected";
-            String detail = "The agent is still using its previous configuration, but may fail to start after a restart. See "
-                    + configuration.reloadError().get() + ".";
-            String remedy = "sudo holdfast reload   # on " + status.node() + "; correct the errors that it lists, and run it again";
+            String detail =
+                    "The agent is still using its previous configuration, but may fail to start after a restart. See "
+                            + configuration.reloadError().get() + ".";
+            String remedy = "sudo holdfast reload   # on " + status.node()
+                    + "; correct the errors that it lists, and run it again";
             add(FindingCode.CONFIGURATION_REJECTED, configuration.file(), title, detail, remedy);
         }
         problems.addAll(configuration.container());

@@ -39,8 +39,8 @@ public final class HostStatusText {
         }
         text.append(formatServiceAddresses(report));
         vrrp.startsAt()
-                .ifPresent(time -> text.append("\nNo instance becomes MASTER before " + TextFormat.localTime(time, clock)
-                        + " (startup-delay)\n"));
+                .ifPresent(time -> text.append("\nNo instance becomes MASTER before "
+                        + TextFormat.localTime(time, clock) + " (startup-delay)\n"));
         text.append(prefixIfPresent("\n", TextFormat.findings(report.problems())));
         vrrp.instances().forEach(instance -> text.append(formatDetails(instance)));
         vrrp.strayRejects()
@@ -104,7 +104,8 @@ public final class HostStatusText {
     }
 
     private static String formatDetails(InstanceReport instance) {
-        StringBuilder text = new StringBuilder("\n" + instance.name() + ", last transition: " + instance.reason() + "\n");
+        StringBuilder text =
+                new StringBuilder("\n" + instance.name() + ", last transition: " + instance.reason() + "\n");
         text.append(lines(instance.faults(), fault -> "  fault: " + fault));
 
         text.append(lineIfPresent(

@@ -35,7 +35,7 @@ final class QuorumFindings {
         }
         if (presence.isCutOff()) {
             return noLeader.reworded(
-                    Finding.SWARM, host + " has no contact with a leader of the Swarm", Optional.empty())
+                            Finding.SWARM, host + " has no contact with a leader of the Swarm", Optional.empty())
                     .failingOn(List.of(host));
         }
         Optional<Agent> healer = presence.findHealer();
@@ -82,11 +82,12 @@ final class QuorumFindings {
         }
         if (presence.missesAllManagers()) {
             return List.of(new Finding(
-                    FindingCode.SWARM_NO_LEADER,
-                    Finding.SWARM,
-                    "No Swarm manager is reachable",
-                    "Swarm cannot start or reschedule tasks until a manager returns. Holdfast cannot recover it, because workers have no copy of the Swarm state.",
-                    List.of()).failingOn(findManagerHosts(presence)));
+                            FindingCode.SWARM_NO_LEADER,
+                            Finding.SWARM,
+                            "No Swarm manager is reachable",
+                            "Swarm cannot start or reschedule tasks until a manager returns. Holdfast cannot recover it, because workers have no copy of the Swarm state.",
+                            List.of())
+                    .failingOn(findManagerHosts(presence)));
         }
         return presence.findHealer().stream()
                 .filter(QuorumFindings::reportsObstacle)

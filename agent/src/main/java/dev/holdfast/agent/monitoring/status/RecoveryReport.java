@@ -109,8 +109,10 @@ public record RecoveryReport(boolean forced, List<Step> steps) {
     /** {@link Recovery#phase} depends on the nodes, which Docker does not list without a leader. */
     private static Optional<RecoveryReport> withoutLeader(Recovery recovery) {
         World world = recovery.world();
-        boolean restarting = recovery.steps().lastExecuted(Action.RESTART_DOCKER).isPresent()
-                || world.history().running().stream().anyMatch(entry -> entry.action() == Action.RESTART_DOCKER);
+        boolean restarting =
+                recovery.steps().lastExecuted(Action.RESTART_DOCKER).isPresent()
+                        || world.history().running().stream()
+                                .anyMatch(entry -> entry.action() == Action.RESTART_DOCKER);
         if (hasSucceeded(Action.ACTIVATE, recovery.steps())
                 || recovery.lastProgress().hasReachedAge(LEADER_TIMEOUT, world.now())) {
             return Optional.empty();

@@ -91,7 +91,8 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
         private Service reassess(boolean current, Set<String> downHosts) {
             boolean lost = !hosts.isEmpty() && downHosts.containsAll(hosts);
             State newState = lost ? State.HOST_DOWN : current ? state : State.UNKNOWN;
-            return new Service(name, newState, running.filter(_ -> current && !lost), desired, hosts, pinning, dataHosts);
+            return new Service(
+                    name, newState, running.filter(_ -> current && !lost), desired, hosts, pinning, dataHosts);
         }
     }
 

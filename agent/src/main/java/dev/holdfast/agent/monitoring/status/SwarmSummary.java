@@ -100,12 +100,13 @@ public record SwarmSummary(
                 .filter(source.swarm().orElseThrow().membership()::reaches)
                 .toList();
         if (!doubtful.isEmpty()) {
-            return Optional.of("The Swarm's state may be out of date: there is no response from " + Presence.names(doubtful)
-                    + ", and Docker takes up to 45 s to notice a lost node.");
+            return Optional.of("The Swarm's state may be out of date: there is no response from "
+                    + Presence.names(doubtful) + ", and Docker takes up to 45 s to notice a lost node.");
         }
         return source.freshSwarm(presence.now()).isPresent()
                 ? Optional.empty()
-                : Optional.of("The Swarm's state may be out of date: Docker on " + source.name() + " is slow to respond.");
+                : Optional.of(
+                        "The Swarm's state may be out of date: Docker on " + source.name() + " is slow to respond.");
     }
 
     private static Optional<RunningRecovery> findRecovery(Presence presence) {

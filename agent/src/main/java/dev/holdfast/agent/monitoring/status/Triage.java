@@ -121,9 +121,9 @@ final class Triage {
         }
         // While a host reboots, services on other hosts may fail too, because they need one that waits for it.
         // After a restart, this host is itself listed as absent until it has heard a peer.
-        boolean hostReboots = nodesOf(member -> planned.absent().contains(member.name()) && !member.maintenance())
-                .stream()
-                .anyMatch(node -> !world.flatMap(World::nodeId).equals(Optional.of(node.id())));
+        boolean hostReboots =
+                nodesOf(member -> planned.absent().contains(member.name()) && !member.maintenance()).stream()
+                        .anyMatch(node -> !world.flatMap(World::nodeId).equals(Optional.of(node.id())));
         boolean serves = finding.code() == FindingCode.SERVICE_DEGRADED
                 && service.filter(taskMap::isRunning).isPresent()
                 && world.flatMap(ServiceHealth::of)

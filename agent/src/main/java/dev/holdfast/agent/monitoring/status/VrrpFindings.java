@@ -101,8 +101,9 @@ final class VrrpFindings {
         List<Member> settled = masters.stream().filter(this::isSettled).toList();
         if (settled.size() > 1) {
             String prefix = hostNames(settled) + (settled.size() == 2 ? " both own " : " all own ");
-            String explanation = "Client connections may break, because the hosts do not receive or accept each other's VRRP advertisements"
-                    + describeMismatch(settled) + ".";
+            String explanation =
+                    "Client connections may break, because the hosts do not receive or accept each other's VRRP advertisements"
+                            + describeMismatch(settled) + ".";
             add(FindingCode.TWO_MASTERS, prefix, group, explanation, Advice.remedy(FindingCode.TWO_MASTERS));
         }
     }
@@ -130,7 +131,12 @@ final class VrrpFindings {
         String remedy = agents.stream().anyMatch(Agent::isInMaintenance)
                 ? ClusterFindings.END_MAINTENANCE
                 : Advice.remedy(FindingCode.NO_MASTER);
-        add(FindingCode.NO_MASTER, prefix, group, "Clients cannot reach the VIP, because no host is eligible to become MASTER.", remedy);
+        add(
+                FindingCode.NO_MASTER,
+                prefix,
+                group,
+                "Clients cannot reach the VIP, because no host is eligible to become MASTER.",
+                remedy);
     }
 
     private void checkSuccessor(AddressGroup group) {
@@ -156,7 +162,9 @@ final class VrrpFindings {
             return "Only " + hostNames(group.membersIn(VrrpState.MASTER)) + " is configured for this VIP.";
         }
         String verb = unavailable == 1 ? "is" : "are";
-        String caveat = unreachableCount == 0 ? "" : ", although an unreachable host that still runs keepalived could take over";
+        String caveat = unreachableCount == 0
+                ? ""
+                : ", although an unreachable host that still runs keepalived could take over";
         return unavailable + " of " + (unavailable + 1) + " hosts " + verb + " unavailable" + caveat + ".";
     }
 
@@ -184,8 +192,9 @@ final class VrrpFindings {
         String multicast =
                 hostNames(group.membersWhere(instance -> instance.config().transport() == TransportMode.MULTICAST));
         if (group.membersIn(VrrpState.MASTER).size() < 2 && !unicast.isEmpty() && !multicast.isEmpty()) {
-            String explanation = "After a failover, they may not receive each other's advertisements: unicast is used on " + unicast
-                    + ", and multicast on " + multicast + ".";
+            String explanation =
+                    "After a failover, they may not receive each other's advertisements: unicast is used on " + unicast
+                            + ", and multicast on " + multicast + ".";
             add(
                     FindingCode.CONFIGURATION,
                     "The hosts mix unicast and multicast for ",
@@ -205,7 +214,8 @@ final class VrrpFindings {
                     group.membersWhere(instance -> instance.config().priority() == priority);
             if (equal.size() > 1) {
                 String prefix = hostNames(equal) + " have the same priority for ";
-                String explanation = "Each has priority " + priority + ", so the host with the higher IP address takes over first.";
+                String explanation =
+                        "Each has priority " + priority + ", so the host with the higher IP address takes over first.";
                 add(
                         FindingCode.DUPLICATE_PRIORITY,
                         prefix,
@@ -232,15 +242,16 @@ final class VrrpFindings {
                         priorityRange(second),
                         second.host(),
                         second.instance().config().preempt())
-                .ifPresent(explanation -> add(
-                        FindingCode.WEIGHT_TOO_SMALL,
-                        "A failed health check can never cause a failover of ",
-                        group,
-                        "The VIP would stay on " + first.host() + ", because " + explanation + ".",
-                        editCommand(
-                                second.instance().config().preempt()
-                                        ? "on all hosts, make the weight larger than the gap between the priorities, or remove the weight"
-                                        : "on all hosts, remove the weight, or set preempt = true and make the weight larger than the gap between the priorities")));
+                .ifPresent(
+                        explanation -> add(
+                                FindingCode.WEIGHT_TOO_SMALL,
+                                "A failed health check can never cause a failover of ",
+                                group,
+                                "The VIP would stay on " + first.host() + ", because " + explanation + ".",
+                                editCommand(
+                                        second.instance().config().preempt()
+                                                ? "on all hosts, make the weight larger than the gap between the priorities, or remove the weight"
+                                                : "on all hosts, remove the weight, or set preempt = true and make the weight larger than the gap between the priorities")));
     }
 
     /**

@@ -50,12 +50,16 @@ public final class ClusterStatusCollector {
      * @param instances the number of VRRP instances on this host, as an estimate for each peer
      * @param ownServices the services as this host knows them
      */
-    List<Agent> collect(int instances, Optional<ServiceList> ownServices, List<PeersStatus.Peer> peers, PlannedWork planned) {
+    List<Agent> collect(
+            int instances, Optional<ServiceList> ownServices, List<PeersStatus.Peer> peers, PlannedWork planned) {
         boolean brief =
                 peers.size() > MAX_HOSTS_FOR_FULL_STATUS || peers.size() * instances > MAX_INSTANCES_FOR_FULL_STATUS;
         Optional<PeersStatus.Peer> serviceSource = selectServiceSource(ownServices, peers);
         return peers.stream()
-                .gather(Gatherers.mapConcurrent(peers.size() + 1, peer -> requestStatus(peer, new PeerRequest.Status(brief, serviceSource.equals(Optional.of(peer))), planned)))
+                .gather(Gatherers.mapConcurrent(
+                        peers.size() + 1,
+                        peer -> requestStatus(
+                                peer, new PeerRequest.Status(brief, serviceSource.equals(Optional.of(peer))), planned)))
                 .toList();
     }
 

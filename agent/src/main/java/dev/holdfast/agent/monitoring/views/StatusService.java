@@ -102,7 +102,8 @@ public final class StatusService {
                 .sorted()
                 .map(PeersStatus.Peer::neverContacted);
         Optional<StaleNodes> stale = status.healing()
-                .map(healing -> new StaleNodes(healing.round().world(), status.plannedWork().members()));
+                .map(healing -> new StaleNodes(
+                        healing.round().world(), status.plannedWork().members()));
         return Stream.concat(known.stream(), unknown)
                 .filter(peer -> stale.filter(nodes -> nodes.explains(peer)).isEmpty())
                 .toList();

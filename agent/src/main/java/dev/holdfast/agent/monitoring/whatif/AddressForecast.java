@@ -71,8 +71,10 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
      * then become MASTER and heal the Swarm.
      */
     private static Optional<AddressForecast> predictRecoveryFromFault(AddressGroup group, SimulatedLoss loss) {
-        String when = " once Docker reports the lost quorum, because without a leader the Swarm tracker only requires Docker to respond.";
-        return findHostThatRecovers(group, loss).map(host -> heldBy(group, List.of(host), "fails over to " + host + when));
+        String when =
+                " once Docker reports the lost quorum, because without a leader the Swarm tracker only requires Docker to respond.";
+        return findHostThatRecovers(group, loss)
+                .map(host -> heldBy(group, List.of(host), "fails over to " + host + when));
     }
 
     private static AddressForecast predictElection(AddressGroup group, List<Member> eligible, SimulatedLoss loss) {
@@ -81,7 +83,9 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
             return failover(group, candidates, loss);
         }
         List<String> masters = findMastersWithoutElection(eligible, loss);
-        String outcome = masters.isEmpty() ? "becomes unreachable, because no host can take it over." : "stays on " + masters.getFirst() + ".";
+        String outcome = masters.isEmpty()
+                ? "becomes unreachable, because no host can take it over."
+                : "stays on " + masters.getFirst() + ".";
         return heldBy(group, masters, outcome);
     }
 

@@ -65,7 +65,8 @@ public record HealingForecast(
                     forecast.afterSeconds(),
                     describe(host, forecast));
         }
-        String text = "The recovery depends on " + host + ", which did not provide a forecast: " + reply.describeFailure() + ".";
+        String text = "The recovery depends on " + host + ", which did not provide a forecast: "
+                + reply.describeFailure() + ".";
         return new HealingForecast(Optional.of(host), Verdict.UNKNOWN, Optional.empty(), 0, text);
     }
 
@@ -81,10 +82,12 @@ public record HealingForecast(
         return switch (forecast.verdict()) {
             case FORCE ->
                 host + " forces a new cluster " + TextFormat.roughDuration(forecast.afterSeconds())
-                        + " after the failure, or as soon as Docker detects the lost quorum if that takes longer." + delay
+                        + " after the failure, or as soon as Docker detects the lost quorum if that takes longer."
+                        + delay
                         + " The recovery stops the service containers on " + host
                         + forecast.restartObstacle()
-                                .map(obstacle -> ". You must then restart Docker on that host yourself: " + obstacle + ".")
+                                .map(obstacle ->
+                                        ". You must then restart Docker on that host yourself: " + obstacle + ".")
                                 .orElse(" and restarts Docker there.");
             case WOULD_FORCE -> host + " could recover the quorum, but does not, because its policy is observe.";
             case REFUSE, NOTHING_TO_DO -> host + " does not recover the quorum: " + explanation;

@@ -90,7 +90,8 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
             }
             if (suitable.isEmpty()) {
                 String requirements = unmet.isEmpty() ? "" : " It needs " + String.join("; ", unmet) + ".";
-                return create(service, Outcome.NO_PLACE, "stays down, because no remaining node can run it." + requirements);
+                return create(
+                        service, Outcome.NO_PLACE, "stays down, because no remaining node can run it." + requirements);
             }
             if (!keepsQuorum && !healed) {
                 return create(service, Outcome.NO_LEADER, "is down until the Swarm has a leader again.");
@@ -98,7 +99,8 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
             // Swarm itself moves a service away from its local volumes. Only a heal adds a constraint against that.
             boolean wouldLeaveData = service.spec().canMoveAwayFromData();
             if (healed && wouldLeaveData) {
-                return create(service, Outcome.WAITS, "is down until its host returns, because its data is on that host.");
+                return create(
+                        service, Outcome.WAITS, "is down until its host returns, because its data is on that host.");
             }
             placements = placements.withTask(service, suitable.getFirst());
             String dataLoss = wouldLeaveData ? " without its data" : "";

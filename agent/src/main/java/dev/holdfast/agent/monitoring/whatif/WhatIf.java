@@ -144,7 +144,8 @@ public record WhatIf(
                     agent.swarm().flatMap(swarm -> swarm.membership().nodeId()).isPresent();
             // Managers are listed only while some agent sees a leader.
             if (managers.isEmpty() && isInSwarm) {
-                notes.add("The Swarm is not included, because no agent currently sees a leader. Run holdfast status on a manager to find out why.");
+                notes.add(
+                        "The Swarm is not included, because no agent currently sees a leader. Run holdfast status on a manager to find out why.");
             }
             if (agent.instances().stream()
                     .flatMap(instance -> instance.trackers().stream())
@@ -158,7 +159,8 @@ public record WhatIf(
             notes.add("Tasks on different nodes cannot reach each other while the Swarm's network is down.");
         }
         if (!servicesKnown && !managers.isEmpty()) {
-            notes.add("This host cannot list the services. To include them in the forecast, run this command on a manager.");
+            notes.add(
+                    "This host cannot list the services. To include them in the forecast, run this command on a manager.");
         }
         addNotesOnCurrentProblems(cluster, notes);
         return notes;

@@ -22,9 +22,8 @@ public final class StartCache {
         if (vmInfo.contains("sharing") || !Files.exists(lib.resolve("holdfast.aot"))) {
             return Optional.empty();
         }
-        return Optional.of(
-                "startup is slower because the AOT cache cannot be used: the files in " + lib
-                        + " have lost their original modification times; preserve timestamps when you copy them (cp"
-                        + " -a, rsync -a, tar)");
+        return Optional.of("startup is slower because the AOT cache cannot be used: the files in " + lib
+                + " have lost their original modification times; preserve timestamps when you copy them (cp"
+                + " -a, rsync -a, tar)");
     }
 }

@@ -122,8 +122,8 @@ public final class ScriptRunner {
                 process = start(argv, input, stderr.sink());
             }
         } catch (TimeoutException e) {
-            onResult.accept(
-                    new ScriptResult.TimedOut(timeout, List.of("not started: timed out looking up its paths or its user")));
+            onResult.accept(new ScriptResult.TimedOut(
+                    timeout, List.of("not started: timed out looking up its paths or its user")));
             // Block until the lookup ends, so that repeated runs do not pile up hung threads.
             preparer.join();
             return;
@@ -246,7 +246,8 @@ public final class ScriptRunner {
         boolean isRootWithOtherGroup = runAs.uid() == 0 && runAs.gid() != 0;
         if (isOtherUser || isRootWithOtherGroup) {
             argv.addAll(List.of(
-                    findTool("setpriv").orElseThrow(() -> new IOException("running it as another user requires setpriv")),
+                    findTool("setpriv")
+                            .orElseThrow(() -> new IOException("running it as another user requires setpriv")),
                     "--reuid=" + Integer.toUnsignedString(runAs.uid()),
                     "--regid=" + Integer.toUnsignedString(runAs.gid()),
                     "--init-groups",

@@ -43,7 +43,8 @@ class FirewallAdviceTest {
                         "-P INPUT DROP\n-A INPUT -j ufw-before-input",
                         "ufw status",
                         "Status: active")))
-                .startsWith("ufw allow from 10.0.0.61 to any port 4789 proto udp   # repeat for every other Swarm node");
+                .startsWith(
+                        "ufw allow from 10.0.0.61 to any port 4789 proto udp   # repeat for every other Swarm node");
     }
 
     @Test

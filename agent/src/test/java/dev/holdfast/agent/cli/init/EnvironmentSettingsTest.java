@@ -59,7 +59,8 @@ class EnvironmentSettingsTest {
     void rejectsMistypedVariable(String name, String shown) {
         assertThatThrownBy(() -> read(name, "x"))
                 .hasMessage(
-                        "unknown variable " + shown + "; supported variables (each also with the suffix _FILE): HOLDFAST_VIP, HOLDFAST_TOKEN,"
+                        "unknown variable " + shown
+                                + "; supported variables (each also with the suffix _FILE): HOLDFAST_VIP, HOLDFAST_TOKEN,"
                                 + " HOLDFAST_INTERFACE, HOLDFAST_ALERTS, HOLDFAST_POLICY, HOLDFAST_PRIORITY, HOLDFAST_VIRTUAL_ROUTER_ID");
     }
 

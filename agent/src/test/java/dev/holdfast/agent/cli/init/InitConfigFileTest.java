@@ -100,9 +100,10 @@ class InitConfigFileTest {
     @Test
     void namesThisHostsNetworksForVipOutsideThem() {
         assertThatThrownBy(() -> InitDefaults.parseVip("192.168.1.70", HOST))
-                .hasMessage("192.168.1.70 is not in any of this host's networks (10.0.0.60/22 on eth0, 192.168.7.60/24 on"
-                        + " eth1). Choose an unused address in one of them. If you do need a VIP in a different subnet,"
-                        + " specify its prefix length");
+                .hasMessage(
+                        "192.168.1.70 is not in any of this host's networks (10.0.0.60/22 on eth0, 192.168.7.60/24 on"
+                                + " eth1). Choose an unused address in one of them. If you do need a VIP in a different subnet,"
+                                + " specify its prefix length");
     }
 
     @Test

@@ -108,7 +108,8 @@ class MembershipTest {
                 .loadFor(new ClusterIdentity(List.of(NEW_TOKEN), VIPS, /* seeds= */ Set.of())));
         Membership replaced = startAgent(NEW_TOKEN);
         replaced.setIfAbsent(SettingKey.ALERTS, "https://ntfy.example.org/initial-topic");
-        replaced.merge("b", MemberList.EMPTY.set(SettingKey.POLICY, "guarded", "b", /* epochMillis= */ 0), NO_TOKEN_IDS);
+        replaced.merge(
+                "b", MemberList.EMPTY.set(SettingKey.POLICY, "guarded", "b", /* epochMillis= */ 0), NO_TOKEN_IDS);
 
         assertKeepsSettings(replaced.list());
         assertKeepsSettings(startAgent(NEW_TOKEN).list());

@@ -225,8 +225,7 @@ class PeerMessengerTest {
                         PeerReply.Refused.class,
                         refused -> assertThat(refused.reason()).isEqualTo(PeerRequestRouter.NOT_A_MANAGER));
         assertThat(a.ask("nobody", new PeerRequest.Reach(MANAGER), TIMEOUT)).isInstanceOf(PeerReply.NoAnswer.class);
-        assertThat(a.status().requests().get("reach"))
-                .isEqualTo(Map.of("success", 2L, "rejected", 1L, "failure", 1L));
+        assertThat(a.status().requests().get("reach")).isEqualTo(Map.of("success", 2L, "rejected", 1L, "failure", 1L));
     }
 
     @Test

@@ -22,7 +22,8 @@ class ContainerSetupTest {
                 .isEmpty();
         assertThat(ContainerSetup.checkRunDir(RUN_DIR, _ -> false).filter(Finding::isError))
                 .map(Finding::text)
-                .contains("The container cannot write to /run/holdfast. If you use --read-only, also add --tmpfs /run.");
+                .contains(
+                        "The container cannot write to /run/holdfast. If you use --read-only, also add --tmpfs /run.");
     }
 
     @Test

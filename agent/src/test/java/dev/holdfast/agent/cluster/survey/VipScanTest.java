@@ -92,9 +92,10 @@ class VipScanTest {
     @Test
     void suggestsNoOptionForAddressThatIsInUse() {
         assertThatThrownBy(() -> findMaster(scanWithPingReply()))
-                .hasMessage("address-taken: another device, such as the gateway, already uses 10.0.0.70. Choose an unused"
-                        + " address as the VIP. If that device is a Holdfast or keepalived host, its VRRP advertisements do"
-                        + " not reach this host: allow IP protocol 112 in the firewall, or add this host to its unicast peers");
+                .hasMessage(
+                        "address-taken: another device, such as the gateway, already uses 10.0.0.70. Choose an unused"
+                                + " address as the VIP. If that device is a Holdfast or keepalived host, its VRRP advertisements do"
+                                + " not reach this host: allow IP protocol 112 in the firewall, or add this host to its unicast peers");
     }
 
     @Test

@@ -146,7 +146,8 @@ class AlertPolicyTest {
         // Swarm notices the loss. Of its three effects, only the outage of db deserves a second message.
         cluster.run(300, poweredOff("a"), nodeDown("a"), missingTasks("db"), waitsForDataNode("db"));
 
-        recoverAndAssertMessages(errorFrom("b", "a is down"), errorFrom("b", "data-host-unavailable"), resolvedFrom("a"));
+        recoverAndAssertMessages(
+                errorFrom("b", "a is down"), errorFrom("b", "data-host-unavailable"), resolvedFrom("a"));
     }
 
     @Test
@@ -208,7 +209,10 @@ class AlertPolicyTest {
 
         // The first resolution is for the return of a, the second for the end of the warning.
         recoverAndAssertMessages(
-                warningFrom("a", "service-not-pinned"), errorFrom("b", "a is down"), resolvedFrom("a"), resolvedFrom("a"));
+                warningFrom("a", "service-not-pinned"),
+                errorFrom("b", "a is down"),
+                resolvedFrom("a"),
+                resolvedFrom("a"));
     }
 
     @Test
@@ -374,7 +378,10 @@ class AlertPolicyTest {
         cluster.run(70, unplugged("a", "b", "c"));
 
         assertThat(cluster.recover().getLast().text())
-                .contains("a is reachable again after 1 min 15 s.", "b is reachable again after 1 min 15 s.", "c is reachable again after 1 min 15 s.");
+                .contains(
+                        "a is reachable again after 1 min 15 s.",
+                        "b is reachable again after 1 min 15 s.",
+                        "c is reachable again after 1 min 15 s.");
     }
 
     @ParameterizedTest(name = "services stay down for {0} s")
@@ -418,7 +425,11 @@ class AlertPolicyTest {
     @Test
     void resolvesAnIncidentDespiteAFlappingService() {
         for (int round = 0; round < 10; round++) {
-            cluster.run(150, round == 3 ? new Fault[] {missingTasks("web"), NO_MASTER_ERROR} : new Fault[] {missingTasks("web")});
+            cluster.run(
+                    150,
+                    round == 3
+                            ? new Fault[] {missingTasks("web"), NO_MASTER_ERROR}
+                            : new Fault[] {missingTasks("web")});
             cluster.run(45);
         }
 

@@ -20,8 +20,7 @@ class ChangeNoticesTest {
 
         assertThat(ChangeNotices.noticesByKey(change).values())
                 .map(Description::text)
-                .containsExactly(
-                        "The self-healing policy is now observe. The change was made on b."
-                                + " If you did not expect this, rotate the cluster token.");
+                .containsExactly("The self-healing policy is now observe. The change was made on b."
+                        + " If you did not expect this, rotate the cluster token.");
     }
 }

@@ -50,7 +50,8 @@ class MessageComposerTest {
                         "manual",
                         "refuse",
                         "data-at-risk",
-                        lost + policyIsManual("c") + "\nc cannot recover the Swarm automatically. Reason: why." + switchOn
+                        lost + policyIsManual("c") + "\nc cannot recover the Swarm automatically. Reason: why."
+                                + switchOn
                                 + healNowOn("c")
                                 + "\nAction: Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run sudo holdfast heal now   # on c"),
                 Arguments.of(

@@ -126,8 +126,7 @@ public final class ScriptedCluster {
     }
 
     public void write(String heading, String text) {
-        transcript.append(timeOfDay() + " " + heading + "\n"
-                + text.indent(4).replaceAll(" +\n", "\n") + "\n");
+        transcript.append(timeOfDay() + " " + heading + "\n" + text.indent(4).replaceAll(" +\n", "\n") + "\n");
     }
 
     private String timeOfDay() {

@@ -57,7 +57,8 @@ final class SimulatedCluster {
 
     private record BlockedRequests(String from, String to) implements Fault {}
 
-    private record Problem(FindingCode code, String subject, List<String> hosts, List<String> failsOn) implements Fault {}
+    private record Problem(FindingCode code, String subject, List<String> hosts, List<String> failsOn)
+            implements Fault {}
 
     SimulatedCluster() {
         HOSTS.forEach(host -> histories.put(host, new SimulatedHistory(host, () -> now)));
@@ -193,8 +194,9 @@ final class SimulatedCluster {
         for (Fault fault : faults) {
             if (fault instanceof Problem(FindingCode code, String subject, List<String> hosts, List<String> failsOn)
                     && hosts.contains(host)) {
-                findings.add(
-                        new Finding(code, subject, code.label(), "It is " + subject + ".", "Repair it.").asLocal(host).failingOn(failsOn));
+                findings.add(new Finding(code, subject, code.label(), "It is " + subject + ".", "Repair it.")
+                        .asLocal(host)
+                        .failingOn(failsOn));
             }
         }
         return findings;

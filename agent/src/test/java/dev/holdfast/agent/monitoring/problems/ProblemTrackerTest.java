@@ -78,8 +78,7 @@ class ProblemTrackerTest {
 
         assertThat(log)
                 .containsExactly(
-                        "Problem: web fails. [service-degraded]",
-                        "Resolved: web fails (30 s ago). [service-degraded]");
+                        "Problem: web fails. [service-degraded]", "Resolved: web fails (30 s ago). [service-degraded]");
     }
 
     @ParameterizedTest
@@ -137,7 +136,9 @@ class ProblemTrackerTest {
         Finding effect = CRASH.failingOn(List.of("b"));
 
         assertThat(run(5, cause, effect).forMetrics()).isEmpty();
-        assertThat(run(60, cause, effect).forMetrics()).extracting(Finding::code).containsExactly(cause.code());
+        assertThat(run(60, cause, effect).forMetrics())
+                .extracting(Finding::code)
+                .containsExactly(cause.code());
     }
 
     @ParameterizedTest

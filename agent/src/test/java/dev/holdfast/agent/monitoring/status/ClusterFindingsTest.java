@@ -113,7 +113,9 @@ class ClusterFindingsTest {
                         NO_FINDINGS),
                 argumentSet("no master", cluster(backup("a", 100), faulty("b", 90)), "no-master"),
                 argumentSet(
-                        "the only backup is in FAULT", cluster(master("a", 100), faulty("b", 90)), "no-failover-target"),
+                        "the only backup is in FAULT",
+                        cluster(master("a", 100), faulty("b", 90)),
+                        "no-failover-target"),
                 argumentSet(
                         "the only backup is unreachable",
                         cluster(master("a", 100), unreachable("b")),
@@ -325,7 +327,10 @@ class ClusterFindingsTest {
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "title": "the Swarm has no leader"}]}}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
-                .contains("b has no contact with the Swarm's leader", "a can reach the leader.", "Swarm: no leader (for details, run: holdfast status b)")
+                .contains(
+                        "b has no contact with the Swarm's leader",
+                        "a can reach the leader.",
+                        "Swarm: no leader (for details, run: holdfast status b)")
                 .doesNotContain("the Swarm has no leader");
     }
 

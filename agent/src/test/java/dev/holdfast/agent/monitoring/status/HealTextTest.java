@@ -33,7 +33,8 @@ class HealTextTest {
         HostReport report = reportOf("""
                 {"enabled": true, "plan": "new-action", "reason": "new-reason", "explanation": "something new"}""");
 
-        assertThat(HealText.formatStatus(report, Clock.systemUTC())).contains("Recovery decision: unknown [unknown]: something new");
+        assertThat(HealText.formatStatus(report, Clock.systemUTC()))
+                .contains("Recovery decision: unknown [unknown]: something new");
     }
 
     private static HostReport reportOf(String swarmJson) {

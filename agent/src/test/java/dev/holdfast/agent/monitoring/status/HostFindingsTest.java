@@ -122,8 +122,8 @@ class HostFindingsTest {
         var peers = new PeersStatus(true, "", 0, List.of(), Map.of(), Map.of("wrong-token", 8L), Map.of(), false);
         var instance = new AgentStatus.Instance(masterThatRejects(RejectReason.HMAC_BAD), /* trackers= */ List.of());
 
-        List<Finding> findings = HostFindings.of(status(
-                configuration, /* failingHooks= */ List.of(), true, Optional.empty(), List.of(instance), peers));
+        List<Finding> findings = HostFindings.of(
+                status(configuration, /* failingHooks= */ List.of(), true, Optional.empty(), List.of(instance), peers));
 
         assertThat(findings)
                 .extracting(Finding::code)

@@ -214,7 +214,14 @@ final class SampleReports {
                 new StateVersion(/* epoch= */ 2, /* index= */ 345),
                 List.of(manager),
                 List.of(new SwarmMembership.Node(
-                        "n1", Optional.of("cube01"), Optional.of("10.0.0.1"), /* ready= */ true, Optional.of(NodeState.READY), Optional.of(NodeRole.MANAGER), Optional.of(Availability.DRAIN), /* onHold= */ true)),
+                        "n1",
+                        Optional.of("cube01"),
+                        Optional.of("10.0.0.1"),
+                        /* ready= */ true,
+                        Optional.of(NodeState.READY),
+                        Optional.of(NodeRole.MANAGER),
+                        Optional.of(Availability.DRAIN),
+                        /* onHold= */ true)),
                 Optional.of("cube01 (10.0.0.1:2377)"));
     }
 

@@ -102,7 +102,9 @@ class UntidySwarmTest {
 
         assertThat(causes()).containsExactly("warning node-not-removed/old no-fault-tolerance/swarm");
         assertThat(find(FindingCode.NODE_NOT_REMOVED).remedy())
-                .containsExactly("sudo docker node demote old   # on a manager, if old is gone for good", "sudo docker node rm old");
+                .containsExactly(
+                        "sudo docker node demote old   # on a manager, if old is gone for good",
+                        "sudo docker node rm old");
     }
 
     @Test
@@ -324,7 +326,8 @@ class UntidySwarmTest {
                 .filter(finding ->
                         finding.code() != FindingCode.CHECK_PENDING && finding.code() != FindingCode.RECOVERY_BLOCKED)
                 .toList();
-        return RootCauses.group(Triage.ofHost(reported, new PlannedWork(false, members, rebooting), Optional.of(world)));
+        return RootCauses.group(
+                Triage.ofHost(reported, new PlannedWork(false, members, rebooting), Optional.of(world)));
     }
 
     private Finding find(FindingCode code) {

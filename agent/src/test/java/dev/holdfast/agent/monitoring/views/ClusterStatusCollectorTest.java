@@ -45,7 +45,11 @@ class ClusterStatusCollectorTest {
                 new PeerReply.Document(status), Instant.now().getEpochSecond() + 600));
         assertThat(message).hasSizeLessThan(PeerLimits.DEFAULT.maxFrameBytes());
         List<ClusterReport.Agent> others = new ClusterStatusCollector((_, _) -> decode(message))
-                .collect(1, Optional.empty(), List.of(peers), new PlannedWork(/* inMaintenance= */ false, List.of(), Set.of()));
+                .collect(
+                        1,
+                        Optional.empty(),
+                        List.of(peers),
+                        new PlannedWork(/* inMaintenance= */ false, List.of(), Set.of()));
         var local = ClusterReport.Agent.local(
                 Optional.of(Reports.read(Reports.withHostDefaults(Reports.parse("{}")), HostReport.class)));
         return (ObjectNode) JsonCodec.toTree(ClusterReport.of(
@@ -153,7 +157,8 @@ class ClusterStatusCollectorTest {
                 Reports.disconnectedPeer("b", "[fd00::2]:9652", /* heardSecondsAgo= */ 90, "unreachable"),
                 Reports.disconnectedPeer("c", "10.0.0.3:9652", /* heardSecondsAgo= */ 0, "too-slow"));
 
-        assertThat(cluster.path("agents").findValuesAsText("address")).containsExactly("this host", "fd00::2", "10.0.0.3");
+        assertThat(cluster.path("agents").findValuesAsText("address"))
+                .containsExactly("this host", "fd00::2", "10.0.0.3");
         assertThat(cluster.findValuesAsText("error")).containsExactly("unreachable", "too-slow");
         assertThat(cluster.at("/agents/1").has("answeredAt")).isTrue();
         // Only c has a reason, because its heartbeats still arrive.

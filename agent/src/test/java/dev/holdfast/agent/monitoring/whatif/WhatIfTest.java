@@ -172,7 +172,8 @@ class WhatIfTest {
         // In order: web, pinned, free, big1, big2, big3. The nodes b and c have room for one big service each.
         assertThat(forecast.findValuesAsText("outcome"))
                 .containsExactly("runs", "no-place", "moves", "moves", "moves", "no-place");
-        assertThat(text(forecast)).contains("pinned stays down, because no remaining node can run it. It needs Node.Labels.Disk == SSD.");
+        assertThat(text(forecast))
+                .contains("pinned stays down, because no remaining node can run it. It needs Node.Labels.Disk == SSD.");
     }
 
     @Test

@@ -306,7 +306,8 @@ public final class AddressPolicy {
                                         && !ports.hasBetterPortsThan(peer.getKey(), router, relevantPorts)
                                         && OverlayRanking.isBetterThanThisHost(peer.getKey(), world));
         return outdone
-                ? Optional.of(new Verdict(Fitness.OUTDONE, "its overlay network traffic is being dropped", /* handOver= */ true))
+                ? Optional.of(new Verdict(
+                        Fitness.OUTDONE, "its overlay network traffic is being dropped", /* handOver= */ true))
                 : Optional.empty();
     }
 

@@ -50,7 +50,8 @@ public sealed interface ApiReply<T> {
     default String describe() {
         return switch (this) {
             case Ok<T>(T value) -> String.valueOf(value);
-            case Refused<T>(int status, String message) -> "Docker rejected the request (HTTP " + status + "): " + message;
+            case Refused<T>(int status, String message) ->
+                "Docker rejected the request (HTTP " + status + "): " + message;
             case Failed<T>(ConnectionFault fault, String detail) -> fault.label() + ": " + detail;
             case NotSent<T>(String reason) -> reason;
         };

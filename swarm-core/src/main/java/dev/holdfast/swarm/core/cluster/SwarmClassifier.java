@@ -80,7 +80,8 @@ public final class SwarmClassifier {
 
     private SwarmSnapshot classifyMember(LocalNodeState state, ApiReply<List<SwarmNode>> nodes) {
         if (info.nodeId().isEmpty() && state != LocalNodeState.PENDING) {
-            return snapshotWithError(SwarmState.BROKEN, "Docker reports the state '" + state.label() + "' but no node ID");
+            return snapshotWithError(
+                    SwarmState.BROKEN, "Docker reports the state '" + state.label() + "' but no node ID");
         }
         if (info.controlAvailable()) {
             return classifyManager(state, nodes);

@@ -139,10 +139,7 @@ public final class DataSafety {
             return Optional.empty();
         }
         return Optional.of(new Plan.Act(
-                new Operation.Pin(pins),
-                Reason.PIN_NEEDED,
-                RequiredPolicy.ANY,
-                Operation.ServicePin.describe(pins)));
+                new Operation.Pin(pins), Reason.PIN_NEEDED, RequiredPolicy.ANY, Operation.ServicePin.describe(pins)));
     }
 
     /**
@@ -207,7 +204,8 @@ public final class DataSafety {
                 Excerpt.join("; ", unpinnable.stream().map(DataRisk::describe).toList());
         String remedies =
                 Excerpt.join("; ", unpinnable.stream().map(DataRisk::remedy).toList());
-        String detail = problems + advice + remedies + "; or, if the service may start without its data, add the label holdfast.data=movable";
+        String detail = problems + advice + remedies
+                + "; or, if the service may start without its data, add the label holdfast.data=movable";
         return Optional.of(new Plan.Refuse(Reason.DATA_AT_RISK, detail));
     }
 }

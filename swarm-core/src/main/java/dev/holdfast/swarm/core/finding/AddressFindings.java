@@ -77,8 +77,10 @@ public final class AddressFindings {
                     new Finding(
                             FindingCode.HEALTH_CHECK_FAILS,
                             address,
-                            "The health check of " + status.service().orElse("the service at " + address) + " is failing on every host",
-                            "VIP " + address + " stays on a host with an unhealthy container, so clients may get errors.",
+                            "The health check of " + status.service().orElse("the service at " + address)
+                                    + " is failing on every host",
+                            "VIP " + address
+                                    + " stays on a host with an unhealthy container, so clients may get errors.",
                             List.of(
                                     "sudo docker inspect --format '{{json .State.Health}}' $(sudo docker ps -qf health=unhealthy)   # on a host that runs the service, to see why the check fails")));
         } else if (noContainerCanServe && !agentJustStarted) {
@@ -107,12 +109,14 @@ public final class AddressFindings {
                 || claims.stream().map(Claim::publishedPorts).distinct().count() < 2) {
             return Optional.empty();
         }
-        return Optional.of(new Finding(
-                FindingCode.VIP_CLAIMED_TWICE,
-                address,
-                String.join(" and ", services) + " claim VIP " + address + " but publish different ports",
-                "Clients can reach only the services that run on the host that owns the VIP.",
-                List.of("Publish the same ports on all of these services, or give each one its own VIP in its holdfast.address label.")));
+        return Optional.of(
+                new Finding(
+                        FindingCode.VIP_CLAIMED_TWICE,
+                        address,
+                        String.join(" and ", services) + " claim VIP " + address + " but publish different ports",
+                        "Clients can reach only the services that run on the host that owns the VIP.",
+                        List.of(
+                                "Publish the same ports on all of these services, or give each one its own VIP in its holdfast.address label.")));
     }
 
     /** Checks this host's VRRP instance for one address: whether it can run, and whether its container answers. */
@@ -139,15 +143,16 @@ public final class AddressFindings {
                 || local.report().claimStateFor(router.address()) != State.READY) {
             return Stream.empty();
         }
-        return Stream.of(new Finding(
-                FindingCode.PORTS_UNREACHABLE,
-                host,
-                host + " cannot serve VIP " + router.address(),
-                host + " leaves the VIP to other hosts, because " + assessment.explanation() + ".",
-                List.of(
-                        "sudo docker ps --filter label=holdfast.address   # on " + host
-                                + "; check that the container is running, and read its log",
-                        "sysctl net.ipv4.ip_forward   # must be 1; also check that the firewall allows the port from the other hosts")));
+        return Stream.of(
+                new Finding(
+                        FindingCode.PORTS_UNREACHABLE,
+                        host,
+                        host + " cannot serve VIP " + router.address(),
+                        host + " leaves the VIP to other hosts, because " + assessment.explanation() + ".",
+                        List.of(
+                                "sudo docker ps --filter label=holdfast.address   # on " + host
+                                        + "; check that the container is running, and read its log",
+                                "sysctl net.ipv4.ip_forward   # must be 1; also check that the firewall allows the port from the other hosts")));
     }
 
     private static boolean hasLastingPortFailure(AddressTracking.PortStatus ports, World world) {
@@ -162,12 +167,14 @@ public final class AddressFindings {
         Stream<String> claimedAddresses =
                 Claimant.parseAddresses(container.label()).stream().filter(allowed::contains);
         if (container.inherited()) {
-            return claimedAddresses.map(address -> new Finding(
-                    FindingCode.VIP_LABEL_MISPLACED,
-                    name,
-                    name + " cannot claim VIP " + address,
-                    "Its holdfast.address label is inherited from its image, so Holdfast ignores the label.",
-                    List.of("Rebuild the image without the label. If the container should have the VIP, set the label on the container instead.")));
+            return claimedAddresses.map(
+                    address -> new Finding(
+                            FindingCode.VIP_LABEL_MISPLACED,
+                            name,
+                            name + " cannot claim VIP " + address,
+                            "Its holdfast.address label is inherited from its image, so Holdfast ignores the label.",
+                            List.of(
+                                    "Rebuild the image without the label. If the container should have the VIP, set the label on the container instead.")));
         }
         return Stream.concat(
                 checkLabel(name, container.label(), allowed),
@@ -184,11 +191,12 @@ public final class AddressFindings {
         }
         String port = missingPort.map(String::valueOf).orElse("PORT");
         String problem = missingPort.isPresent() ? "Port " + port + " is not" : "No port is";
-        String remedy = "Publish the port in host mode and redeploy: { target: TARGET_PORT, published: " + port + ", mode: host }";
+        String remedy = "Publish the port in host mode and redeploy: { target: TARGET_PORT, published: " + port
+                + ", mode: host }";
         boolean isStandaloneContainer = container.taskId().isEmpty();
         if (isStandaloneContainer) {
-            remedy = "Recreate the container with the port mapping \"" + port + ":TARGET_PORT\", bound to all addresses or to "
-                    + address + ".";
+            remedy = "Recreate the container with the port mapping \"" + port
+                    + ":TARGET_PORT\", bound to all addresses or to " + address + ".";
         }
         return Optional.of(new Finding(
                 FindingCode.VIP_PORT_NOT_PUBLISHED,
@@ -211,14 +219,16 @@ public final class AddressFindings {
                     service,
                     "The holdfast.address label of " + service + " is not an IP address",
                     "Holdfast ignores the label, so the service has no VIP.",
-                    List.of("Redeploy with a plain IP address in the label, without a prefix length or port, as in holdfast.address: 192.168.1.53"));
+                    List.of(
+                            "Redeploy with a plain IP address in the label, without a prefix length or port, as in holdfast.address: 192.168.1.53"));
         }
         return new Finding(
                 FindingCode.VIP_NOT_ALLOWED,
                 service,
                 service + " claims VIP " + address + ", which has not been allowed",
                 "Holdfast ignores the claim, so clients cannot reach the service at that address.",
-                List.of("sudo holdfast address allow " + address + "   # if no other device uses this address; otherwise correct the label"));
+                List.of("sudo holdfast address allow " + address
+                        + "   # if no other device uses this address; otherwise correct the label"));
     }
 
     private static Stream<Finding> checkService(SwarmService service, Set<String> allowed) {
@@ -228,17 +238,19 @@ public final class AddressFindings {
             if (service.labels().get(Claimant.LABEL) == null) {
                 return Stream.empty();
             }
-            return Stream.of(new Finding(
-                    FindingCode.VIP_LABEL_MISPLACED,
-                    name,
-                    name + " has its holdfast.address label under deploy.labels",
-                    "Holdfast reads the label only from containers, so the service has no VIP.",
-                    List.of("Move the label to labels, at the same level as image, and redeploy. With docker service create, use --container-label.")));
+            return Stream.of(
+                    new Finding(
+                            FindingCode.VIP_LABEL_MISPLACED,
+                            name,
+                            name + " has its holdfast.address label under deploy.labels",
+                            "Holdfast reads the label only from containers, so the service has no VIP.",
+                            List.of(
+                                    "Move the label to labels, at the same level as image, and redeploy. With docker service create, use --container-label.")));
         }
         List<String> ingressPortRemedies = service.ports().stream()
                 .filter(SwarmService.PublishedPort::ingress)
-                .map(port -> "Publish the port in host mode and redeploy: { target: TARGET_PORT, published: " + port.port() + ", protocol: "
-                        + port.protocol() + ", mode: host }")
+                .map(port -> "Publish the port in host mode and redeploy: { target: TARGET_PORT, published: "
+                        + port.port() + ", protocol: " + port.protocol() + ", mode: host }")
                 .limit(AddressReport.MAX_PORTS)
                 .toList();
         Stream<Finding> labelFindings = checkLabel(name, service.addressLabel().get(), allowed);

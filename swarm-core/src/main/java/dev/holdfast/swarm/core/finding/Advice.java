@@ -74,7 +74,8 @@ public final class Advice {
             case HTTP_BIND_FAILED ->
                 "Run sudo ss -ltnp on " + host
                         + " to see which program is using the port (9651 by default). Stop that program, or change http.listen and run sudo holdfast reload.";
-            case HOST_SLOW -> "Run top and sudo docker stats on the slow host, and limit the workload that overloads it.";
+            case HOST_SLOW ->
+                "Run top and sudo docker stats on the slow host, and limit the workload that overloads it.";
             case SWARM_NO_LEADER ->
                 "Start the managers that are down, or repair the network between them (TCP port 2377).";
             case RECOVERY_FAILED -> "Fix the cause of Docker's error, then run " + HEAL_NOW + " on " + host + ".";
@@ -95,7 +96,8 @@ public final class Advice {
                 "Run sudo systemctl start docker on " + host
                         + ". If that does not help, look for the cause with sudo journalctl -u docker.";
             case SWARM_NODE_UNHEALTHY ->
-                "Follow the repair steps in the status of " + host + ", which depend on the state of the other managers.";
+                "Follow the repair steps in the status of " + host
+                        + ", which depend on the state of the other managers.";
             case NODE_DOWN ->
                 "Power on the node's host, start Docker, and check that it can reach the managers on TCP port 2377.";
             case DUPLICATE_NAME ->

@@ -205,11 +205,13 @@ public final class DataFindings {
         }
         // The subject changes with the list, so that a further service gets a message of its own.
         String subject = services.size() == 1 ? services.getFirst().name() : services.size() + " services";
-        String title = subject + (services.size() == 1 ? " is not pinned to its data" : " are not pinned to their data");
-        String detail =
-                "After a reboot, crash or update, Swarm may start these services on a host without their data: " + names(services.stream()) + ".";
-        String unpinnable =
-                names(risks.stream().filter(risk -> risk.pin().isEmpty() && risk.mayMove(taskMap)).map(DataRisk::spec));
+        String title =
+                subject + (services.size() == 1 ? " is not pinned to its data" : " are not pinned to their data");
+        String detail = "After a reboot, crash or update, Swarm may start these services on a host without their data: "
+                + names(services.stream()) + ".";
+        String unpinnable = names(risks.stream()
+                .filter(risk -> risk.pin().isEmpty() && risk.mayMove(taskMap))
+                .map(DataRisk::spec));
         if (!unpinnable.isEmpty()) {
             detail += " A recovery could not protect " + unpinnable
                     + (world.policy().forcesAutomatically()

@@ -55,7 +55,8 @@ public final class Findings {
         stopped.ifPresent(findings::add);
         round.plans().forEach((rule, plan) -> {
             if (rule != Rules.RECOVER || stopped.isEmpty()) {
-                checkRefusal(rule, plan, world, host).ifPresent(finding -> findings.add(finding.failingOn(List.of(host))));
+                checkRefusal(rule, plan, world, host)
+                        .ifPresent(finding -> findings.add(finding.failingOn(List.of(host))));
             }
         });
 

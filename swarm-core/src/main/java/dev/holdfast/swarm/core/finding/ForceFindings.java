@@ -78,8 +78,10 @@ public final class ForceFindings {
                         FindingCode.RECOVERY_BLOCKED,
                         Reason.STATE_NOT_SAVED.label(),
                         "The disk on " + host + " is full",
-                        disk.detail() + ". Holdfast can make repairs only until the space reserved for its journal is used up.",
-                        List.of("Free some disk space on " + host + ", on the file system that holds Holdfast's state directory.")));
+                        disk.detail()
+                                + ". Holdfast can make repairs only until the space reserved for its journal is used up.",
+                        List.of("Free some disk space on " + host
+                                + ", on the file system that holds Holdfast's state directory.")));
     }
 
     private static Optional<Finding> checkManualForce(World world) {
@@ -87,15 +89,16 @@ public final class ForceFindings {
         return world.persistentState()
                 .foreignForce()
                 .filter(force -> cutoff.isBefore(force.noticedAt()))
-                .map(force -> new Finding(
-                        FindingCode.FORCED_EXTERNALLY,
-                        force.host(),
-                        "A new cluster was forced on " + force.host() + " without Holdfast",
-                        "Someone ran docker swarm init --force-new-cluster (detected at " + force.noticedAt()
-                                + "), which can discard recent changes and start stateful services without their data.",
-                        List.of(
-                                "sudo docker service ls   # check that your services and latest changes are still there",
-                                "If a script ran the command, remove it from the script. To recover a quorum manually, use sudo holdfast heal now instead.")));
+                .map(
+                        force -> new Finding(
+                                FindingCode.FORCED_EXTERNALLY,
+                                force.host(),
+                                "A new cluster was forced on " + force.host() + " without Holdfast",
+                                "Someone ran docker swarm init --force-new-cluster (detected at " + force.noticedAt()
+                                        + "), which can discard recent changes and start stateful services without their data.",
+                                List.of(
+                                        "sudo docker service ls   # check that your services and latest changes are still there",
+                                        "If a script ran the command, remove it from the script. To recover a quorum manually, use sudo holdfast heal now instead.")));
     }
 
     /**
@@ -121,7 +124,8 @@ public final class ForceFindings {
                 "This is not urgent, but until Docker restarts, a disk error could make it force a new cluster again.",
                 List.of(
                         "sudo holdfast handover   # on " + host + ", if it owns the VIP",
-                        "sudo systemctl restart docker   # stops all containers on " + host + ", so pin stateful services first",
+                        "sudo systemctl restart docker   # stops all containers on " + host
+                                + ", so pin stateful services first",
                         "sudo holdfast reload   # allows " + host + " to take the VIP back",
                         "sudo docker service ls   # check that the services are running again")));
     }

@@ -34,13 +34,12 @@ final class HostModePorts {
         if (remotePorts.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(
-                new Finding(
-                        FindingCode.PORT_NOT_AT_VIP,
-                        host,
-                        "Some host-mode ports are unreachable at the VIP",
-                        host + " owns the VIP, but " + Excerpt.join("; ", remotePorts) + ".",
-                        Advice.remedy(FindingCode.PORT_NOT_AT_VIP)));
+        return Optional.of(new Finding(
+                FindingCode.PORT_NOT_AT_VIP,
+                host,
+                "Some host-mode ports are unreachable at the VIP",
+                host + " owns the VIP, but " + Excerpt.join("; ", remotePorts) + ".",
+                Advice.remedy(FindingCode.PORT_NOT_AT_VIP)));
     }
 
     /** Returns whether this host is the only MASTER. Otherwise, a port may be meant for another host's address. */

@@ -58,7 +58,8 @@ public final class PartitionFindings {
                         FindingCode.SPLIT_BRAIN_RISK,
                         Finding.SWARM,
                         "A network partition may lead to a split-brain",
-                        "The Swarm still has a quorum, but has lost contact with both the witness and " + Manager.displayNames(lostManagers)
+                        "The Swarm still has a quorum, but has lost contact with both the witness and "
+                                + Manager.displayNames(lostManagers)
                                 + ". If a new cluster is forced on the other side, changes made on this side may be discarded.",
                         List.of(
                                 "Repair the network before you deploy or change anything. Holdfast saves the specs that change, but it cannot save secrets.")));
@@ -116,18 +117,21 @@ public final class PartitionFindings {
                     change.kind() == DroppedChange.Kind.SECRET && change.type() == DroppedChange.ChangeType.CREATED;
             // The name may come from another agent, so it is validated before it goes into a command.
             if (newSecret && SAFE_NAME.matcher(change.name()).matches()) {
-                remedy.add("sudo docker secret create " + change.name() + " FILE   # from your own copy, because Holdfast cannot save secrets");
+                remedy.add("sudo docker secret create " + change.name()
+                        + " FILE   # from your own copy, because Holdfast cannot save secrets");
             }
         }
         remedy.add("sudo holdfast dropped   # on " + reportingHost + ", to list the saved specs; then redeploy them");
-        remedy.add(dismiss + "only if you do not need the remaining changes, because this deletes their saved specs on all hosts");
+        remedy.add(dismiss
+                + "only if you do not need the remaining changes, because this deletes their saved specs on all hosts");
         int unlisted = superseded.droppedCount().orElseThrow() - dropped.size();
         String changes = dropped.stream().map(DroppedChange::describe).collect(Collectors.joining(", "));
         return new Finding(
                 FindingCode.CHANGES_DISCARDED,
                 Finding.SWARM,
                 "A forced recovery discarded changes to the Swarm",
-                cause + "Docker discarded these changes: " + changes + (unlisted > 0 ? " and " + unlisted + " more." : "."),
+                cause + "Docker discarded these changes: " + changes
+                        + (unlisted > 0 ? " and " + unlisted + " more." : "."),
                 remedy);
     }
 

@@ -73,11 +73,13 @@ final class PlacementFindings {
 
     private static Finding pinnedFinding(SwarmService spec) {
         return new Finding(
-                FindingCode.TEMPORARY_PIN,
-                spec.name(),
-                "Holdfast has pinned " + spec.name() + " to " + spec.labels().get(SwarmService.PIN_LABEL),
-                "The pin keeps the service with its data until the recovery is complete. Do not run docker stack deploy until then, because that removes the pin. The pin also replaces the version that docker service rollback would restore.",
-                List.of()).failingOn(List.of(spec.labels().getOrDefault(SwarmService.PIN_LABEL, "")));
+                        FindingCode.TEMPORARY_PIN,
+                        spec.name(),
+                        "Holdfast has pinned " + spec.name() + " to "
+                                + spec.labels().get(SwarmService.PIN_LABEL),
+                        "The pin keeps the service with its data until the recovery is complete. Do not run docker stack deploy until then, because that removes the pin. The pin also replaces the version that docker service rollback would restore.",
+                        List.of())
+                .failingOn(List.of(spec.labels().getOrDefault(SwarmService.PIN_LABEL, "")));
     }
 
     /** Returns whether the service is stopped because it is constrained to one data host, which accepts no tasks. */
@@ -119,7 +121,8 @@ final class PlacementFindings {
                 FindingCode.DATA_LEFT_BEHIND,
                 spec.name(),
                 spec.name() + " is back with its data on " + dataHost,
-                "The data that it wrote in the meantime is in a volume on " + String.join(", ", dataHosts.former()) + ".",
+                "The data that it wrote in the meantime is in a volume on " + String.join(", ", dataHosts.former())
+                        + ".",
                 List.of(
                         "Copy what you need from that volume, and then give it up:",
                         updateCommand(spec, /* constraintsToRemove= */ List.of(), options)));
@@ -161,7 +164,8 @@ final class PlacementFindings {
             return List.of("Power on " + host + ", and make sure that Docker is running.");
         }
         if (world.node(node.get().id()).filter(SwarmNode::isCordoned).isPresent()) {
-            return List.of("Wait until the old tasks on " + host + " have stopped, and do not activate it before then.");
+            return List.of(
+                    "Wait until the old tasks on " + host + " have stopped, and do not activate it before then.");
         }
         return node.get().active() ? List.of() : List.of("docker node update --availability active " + host);
     }

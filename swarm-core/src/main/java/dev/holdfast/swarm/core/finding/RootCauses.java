@@ -141,11 +141,16 @@ public final class RootCauses {
             new Link(Set.of(DUPLICATE_NAME), Match.ALWAYS, HOST_NOT_JOINED),
             // Failures of the Swarm.
             new Link(Set.of(TWO_LEADERS), Match.ALWAYS, HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NO_LEADER),
-            new Link(
-                    Set.of(HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NODE_UNHEALTHY), Match.SAME_SUBJECT, SWARM_NO_LEADER),
+            new Link(Set.of(HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NODE_UNHEALTHY), Match.SAME_SUBJECT, SWARM_NO_LEADER),
             new Link(Set.of(SWARM_NO_LEADER), Match.WHOLE_SWARM, SWARM_NO_LEADER),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM, NODE_DOWN, OVERLAY_BROKEN),
-            new Link(LEADER_FAILURES, Match.WHOLE_SWARM, RECOVERY_BLOCKED, DATA_HOST_UNAVAILABLE, TEMPORARY_PIN, NODE_ON_HOLD),
+            new Link(
+                    LEADER_FAILURES,
+                    Match.WHOLE_SWARM,
+                    RECOVERY_BLOCKED,
+                    DATA_HOST_UNAVAILABLE,
+                    TEMPORARY_PIN,
+                    NODE_ON_HOLD),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM_OR_HOST, LOST_NODE_SYMPTOMS),
             new Link(Set.of(TWO_LEADERS), Match.ALWAYS, FORCED_EXTERNALLY, SPLIT_BRAIN_RISK),
             new Link(Set.of(DATA_HOST_UNAVAILABLE), Match.SAME_SUBJECT, SERVICE_DEGRADED),
@@ -170,7 +175,8 @@ public final class RootCauses {
             // Addresses.
             new Link(Set.of(SERVICE_DEGRADED, SERVICE_UNREACHABLE), Match.SAME_SUBJECT, PORTS_UNREACHABLE),
             new Link(Set.of(VIP_NOT_SERVED), Match.ALWAYS, VIP_LABEL_MISPLACED),
-            new Link(Set.of(TWO_MASTERS), Match.ALWAYS, VIP_CONFLICT, ADVERTISEMENTS_REJECTED, ADVERTISEMENTS_REWRITTEN),
+            new Link(
+                    Set.of(TWO_MASTERS), Match.ALWAYS, VIP_CONFLICT, ADVERTISEMENTS_REJECTED, ADVERTISEMENTS_REWRITTEN),
             new Link(Set.of(HOST_UNREACHABLE, HOST_NOT_JOINED, INSTANCE_FAULT), Match.ALWAYS, NO_FAILOVER_TARGET));
 
     /** The effects that the remedy of their cause does not cure. They stay visible, and keep their own remedy. */

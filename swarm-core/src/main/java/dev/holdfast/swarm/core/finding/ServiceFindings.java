@@ -76,7 +76,12 @@ public final class ServiceFindings {
                                 : name + " has not reported to the Swarm leader yet",
                         List.of());
             case NODE_DOWN ->
-                new Finding(code, name, "The Swarm leader receives no heartbeats from " + name, "Power on " + name + ", start Docker, and check that it can reach the managers on TCP port 2377.");
+                new Finding(
+                        code,
+                        name,
+                        "The Swarm leader receives no heartbeats from " + name,
+                        "Power on " + name
+                                + ", start Docker, and check that it can reach the managers on TCP port 2377.");
             case OVERLAY_BROKEN ->
                 new Finding(code, name, "The overlay networks are not working on " + name, detail, Advice.remedy(code));
             case DOCKER_RULES_MISSING ->
@@ -96,15 +101,15 @@ public final class ServiceFindings {
                                         .overlayPort()
                                         .map(port -> " They use UDP port " + port + ".")
                                         .orElse(""),
-                        "sudo holdfast doctor   # on " + name + "; prints the firewall command that allows the traffic");
+                        "sudo holdfast doctor   # on " + name
+                                + "; prints the firewall command that allows the traffic");
             case PORT_UNUSED ->
                 new Finding(
                         code,
                         name,
                         name + " publishes a port on which it does not listen",
                         detail,
-                        "docker service update --publish-rm TARGET_PORT " + name
-                                + "   # if the port is not needed");
+                        "docker service update --publish-rm TARGET_PORT " + name + "   # if the port is not needed");
             case SERVICE_UNREACHABLE ->
                 unreached(name, faults, detail, world)
                         .failingOn(findHostsOnPath(name, faults, world))
@@ -198,8 +203,10 @@ public final class ServiceFindings {
         List<SwarmNode> allowed = world.nodes().stream()
                 .filter(node -> service.get().isAllowedOn(node.id()))
                 .toList();
-        Set<String> lost =
-                allowed.stream().filter(node -> !node.isReady()).map(SwarmNode::id).collect(Collectors.toSet());
+        Set<String> lost = allowed.stream()
+                .filter(node -> !node.isReady())
+                .map(SwarmNode::id)
+                .collect(Collectors.toSet());
         Stream<String> blamed = lost.size() == allowed.size()
                 ? lost.stream()
                 : new TaskHistory(tasksOf(service.get().spec(), world)).findLostNodes(lost).stream();
@@ -257,10 +264,8 @@ public final class ServiceFindings {
      * that clients cannot reach running tasks.
      */
     private static Key keyOf(CheckResult fault, SwarmSnapshot snapshot, String thisHost) {
-        String host = fault.nodeId()
-                .flatMap(snapshot::node)
-                .map(SwarmNode::name)
-                .orElse(thisHost);
+        String host =
+                fault.nodeId().flatMap(snapshot::node).map(SwarmNode::name).orElse(thisHost);
         String service = fault.service().orElse(thisHost);
         if (fault.state() == CheckResult.State.NOT_KNOWN_YET) {
             return fault.service().isPresent()

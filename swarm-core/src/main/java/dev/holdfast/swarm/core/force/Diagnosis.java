@@ -64,7 +64,8 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                     new Diagnosis(Reason.CERTIFICATE_EXPIRED, Optional.empty(), renewCertificateSteps(facts)));
         }
         if (snapshot.hasFault(DockerFault.CLOCK_WRONG)) {
-            List<String> steps = List.of("sudo timedatectl set-ntp true   # then wait until date shows the correct time", RESTART_DOCKER);
+            List<String> steps = List.of(
+                    "sudo timedatectl set-ntp true   # then wait until date shows the correct time", RESTART_DOCKER);
             return Optional.of(new Diagnosis(Reason.CLOCK_WRONG, Optional.empty(), steps));
         }
         if (snapshot.hasFault(DockerFault.RAFT_STATE_DAMAGED)) {
@@ -117,7 +118,9 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return new Diagnosis(
                 Reason.LIVE_RESTORE,
                 Optional.empty(),
-                List.of("sudoedit /etc/docker/daemon.json   # set \"live-restore\": false", "sudo systemctl reload docker"));
+                List.of(
+                        "sudoedit /etc/docker/daemon.json   # set \"live-restore\": false",
+                        "sudo systemctl reload docker"));
     }
 
     private static Diagnosis diskFull(NodeFacts facts) {
@@ -162,12 +165,16 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                 ? "the other managers, if there are any"
                 : Manager.displayNames(facts.otherManagers());
         if (!alone) {
-            steps.add("sudo docker node ls   # on " + others
-                    + ": continue only if this fails on all of them, and this host was the last one running."
-                    + " If it works on one of them, rejoin this host instead. If one of them ran more recently, repair that one first");
+            steps.add(
+                    "sudo docker node ls   # on " + others
+                            + ": continue only if this fails on all of them, and this host was the last one running."
+                            + " If it works on one of them, rejoin this host instead. If one of them ran more recently, repair that one first");
         }
         steps.addAll(List.of(
-                STOP_DOCKER + (alone ? "" : "   # run this and the following steps only on the manager that was running most recently"),
+                STOP_DOCKER
+                        + (alone
+                                ? ""
+                                : "   # run this and the following steps only on the manager that was running most recently"),
                 "sudo cp -a " + swarmDirectory + " " + swarmDirectory + ".before",
                 "sudo rm " + swarmDirectory + "/docker-state.json",
                 START_DOCKER,
@@ -201,7 +208,10 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         // The host must join as a new node. With its old certificate and an empty Raft log, Docker panics.
         return rejoinSteps(
                 facts,
-                List.of(STOP_DOCKER, "sudo mv " + swarmDirectory + " " + swarmDirectory + ".damaged-$(date +%s)", START_DOCKER));
+                List.of(
+                        STOP_DOCKER,
+                        "sudo mv " + swarmDirectory + " " + swarmDirectory + ".damaged-$(date +%s)",
+                        START_DOCKER));
     }
 
     private static Diagnosis raftStateOutdated(NodeFacts facts) {
@@ -240,8 +250,8 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         List<String> steps = new ArrayList<>();
         boolean mayBeOnlyManager = facts.self().isEmpty();
         String ifAlone = mayBeOnlyManager ? ". If there is no other manager, skip all steps and restore a backup" : "";
-        steps.add("sudo docker node demote " + idOrPlaceholder(facts) + onManager + "; continue even if this fails after a forced recovery"
-                + ifAlone);
+        steps.add("sudo docker node demote " + idOrPlaceholder(facts) + onManager
+                + "; continue even if this fails after a forced recovery" + ifAlone);
         steps.addAll(leaveSteps);
         steps.addAll(List.of(
                 "sudo docker swarm join-token manager" + onManager,
@@ -260,7 +270,8 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                 "sudo docker swarm leave --force   # stops all tasks on this host",
                 "sudo docker swarm join --token TOKEN --advertise-addr " + addressOrPlaceholder(facts)
                         + " MANAGER:2377   # use the printed token and address",
-                "sudo docker node rm " + nodeId + "   # on a manager, after you have copied its labels to the new node");
+                "sudo docker node rm " + nodeId
+                        + "   # on a manager, after you have copied its labels to the new node");
     }
 
     private static String idOrPlaceholder(NodeFacts facts) {

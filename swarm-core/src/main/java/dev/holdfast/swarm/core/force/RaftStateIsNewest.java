@@ -90,7 +90,8 @@ final class RaftStateIsNewest implements OverridableCondition {
         if (reportIsStale) {
             return refuse(
                     report,
-                    "its agent last reported " + world.now().since(newer.reportedAt()).toSeconds() + " s ago");
+                    "its agent last reported "
+                            + world.now().since(newer.reportedAt()).toSeconds() + " s ago");
         }
         if (report.isIn(SwarmState.NO_LEADER)) {
             return HealerSelection.planFromReply(report, Reason.BETTER_CANDIDATE, world);
@@ -100,7 +101,8 @@ final class RaftStateIsNewest implements OverridableCondition {
         }
         return refuse(
                 report,
-                "its Swarm state is " + report.swarm().state().map(SwarmState::name).orElse("unknown"));
+                "its Swarm state is "
+                        + report.swarm().state().map(SwarmState::name).orElse("unknown"));
     }
 
     /**

@@ -25,7 +25,8 @@ final class WitnessesAnswer implements OverridableCondition {
             Witness.ProbeResult answer =
                     world.result(new Query.ProbeWitness(witness)).orElse(null);
             if (answer == null) {
-                return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, witness + " has not been probed yet", world.now()));
+                return Optional.of(
+                        new Plan.Wait(Reason.STALE_EVIDENCE, witness + " has not been probed yet", world.now()));
             }
             Optional<Reason> refusal = refusalFor(answer.outcome());
             if (refusal.isPresent()) {

@@ -51,8 +51,8 @@ final class WorthTheOutage implements OverridableCondition {
         if (nothingToInterrupt || outage.needsLeader()) {
             return Optional.empty();
         }
-        return Optional.of(
-                new Plan.Wait(Reason.SERVICES_STILL_RUNNING, outage.describe() + describeUnreachableManagers(world), until));
+        return Optional.of(new Plan.Wait(
+                Reason.SERVICES_STILL_RUNNING, outage.describe() + describeUnreachableManagers(world), until));
     }
 
     private static String describeUnreachableManagers(World world) {

@@ -266,7 +266,8 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
 
     /** Returns whether the node leaves the outdated half of a split cluster, whose quorum may be sacrificed. */
     private static boolean discardsFork(Plan.Act proposal, World world) {
-        return proposal.reason() == Reason.SPLIT_BRAIN_STALE && world.config().heal().rejoin() == HealConfig.RejoinMode.FORCE;
+        return proposal.reason() == Reason.SPLIT_BRAIN_STALE
+                && world.config().heal().rejoin() == HealConfig.RejoinMode.FORCE;
     }
 
     /**

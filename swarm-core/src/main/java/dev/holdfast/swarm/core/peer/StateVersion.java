@@ -17,7 +17,8 @@ public record StateVersion(long epoch, long index) implements Comparable<StateVe
 
     public StateVersion {
         if (epoch < 0 || index < 0) {
-            throw new IllegalArgumentException("epoch and index must not be negative, but are " + epoch + " and " + index);
+            throw new IllegalArgumentException(
+                    "epoch and index must not be negative, but are " + epoch + " and " + index);
         }
     }
 

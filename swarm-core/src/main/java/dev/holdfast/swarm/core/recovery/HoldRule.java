@@ -161,8 +161,10 @@ public final class HoldRule implements Rule {
 
     private static String describeManualRepair(Hold hold, SwarmNode node) {
         return hold.reason() == HoldReason.RESTART_NEEDED
-                ? "run sudo systemctl restart docker on " + node.name() + ", which is isolated from the overlay networks"
-                : node.name() + " stays paused until you use docker stop on that host to stop the container of the global service"
+                ? "run sudo systemctl restart docker on " + node.name()
+                        + ", which is isolated from the overlay networks"
+                : node.name()
+                        + " stays paused until you use docker stop on that host to stop the container of the global service"
                         + " that was updated during the pause";
     }
 

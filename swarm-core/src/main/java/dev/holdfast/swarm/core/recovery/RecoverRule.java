@@ -41,7 +41,8 @@ public final class RecoverRule implements Rule {
             return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
         }
         return switch (recovery.phase()) {
-            case AWAIT_HOLDS -> new Plan.Wait(Reason.RECOVERING, "waiting for the nodes to be drained or paused", world.now());
+            case AWAIT_HOLDS ->
+                new Plan.Wait(Reason.RECOVERING, "waiting for the nodes to be drained or paused", world.now());
             case SNAPSHOT -> new Plan.Act(new Operation.Snapshot(), Reason.RECOVERING, RequiredPolicy.ANY);
             case RESTART -> planRestart(recovery, world);
             case AWAIT_RESTART -> new Plan.Wait(Reason.RECOVERING, "waiting for Docker to restart", world.now());

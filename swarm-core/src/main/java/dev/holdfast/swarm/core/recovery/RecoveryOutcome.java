@@ -92,7 +92,8 @@ public sealed interface RecoveryOutcome {
         }
         // The last step makes this node active again, unless the node did not have to be drained.
         Timestamp end = recovery.steps().executed(Action.ACTIVATE).stream()
-                .filter(step -> step.succeeded() && step.operation().nodeIds().stream().anyMatch(world::isOwnNode))
+                .filter(step ->
+                        step.succeeded() && step.operation().nodeIds().stream().anyMatch(world::isOwnNode))
                 .map(ActionHistory.Entry::endedAt)
                 .findFirst()
                 .orElse(world.now());

@@ -95,7 +95,8 @@ public final class RejoinGossipRule implements Rule {
         if (isDroppedManager(world) || clearingManagers(world).findAny().isPresent()) {
             return Optional.empty();
         }
-        return Optional.of(new Plan.Wait(Reason.OVERLAY_PARTITIONED, "waiting for a manager to drain this node", world.now()));
+        return Optional.of(
+                new Plan.Wait(Reason.OVERLAY_PARTITIONED, "waiting for a manager to drain this node", world.now()));
     }
 
     private static boolean isRestartDue(World world) {

@@ -95,7 +95,9 @@ public final class StartServiceRule implements Rule {
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
-        return action.reason() == Reason.SERVICE_DNS_LOST ? NodeFacts.yieldToLeader(Timing.TASK_STOP, world) : Duration.ZERO;
+        return action.reason() == Reason.SERVICE_DNS_LOST
+                ? NodeFacts.yieldToLeader(Timing.TASK_STOP, world)
+                : Duration.ZERO;
     }
 
     /** Returns whether the task failed by itself, and might do so again because a service with data has yet to start. */

@@ -179,7 +179,9 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         boolean wasTried = completedAttempts(Action.STOP_CONTAINER)
                 .anyMatch(entry -> entry.operation().equals(stop));
         return wasTried || agentsToJoinThrough().isEmpty()
-                ? new Plan.Refuse(Reason.JOIN_AWAITS_OLD_TASKS, "if the task keeps running, run sudo docker stop " + task.containerId())
+                ? new Plan.Refuse(
+                        Reason.JOIN_AWAITS_OLD_TASKS,
+                        "if the task keeps running, run sudo docker stop " + task.containerId())
                 : new Plan.Act(stop, Reason.JOIN_AWAITS_OLD_TASKS, RequiredPolicy.ANY, task.service());
     }
 

@@ -181,7 +181,8 @@ public final class RejoinRule implements Rule {
                 || !(reply instanceof PeerReply.Inventory(Optional<String> clusterId, SwarmInventory remoteObjects))
                 || !clusterId.equals(ownNode.clusterId())) {
             return Optional.of(new Plan.Refuse(
-                    Reason.INVENTORY_UNKNOWN, "one side has no leader, is not responding, or has too many objects to compare"));
+                    Reason.INVENTORY_UNKNOWN,
+                    "one side has no leader, is not responding, or has too many objects to compare"));
         }
         // An older state only has to be contained in the newer one. Two states of the same epoch must not differ.
         boolean localIsOlder = dropout.cause() == Reason.SPLIT_BRAIN_STALE;
@@ -307,7 +308,8 @@ public final class RejoinRule implements Rule {
         }
         Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
         if (workload == null) {
-            return Optional.of(new Plan.Wait(Reason.STALE_EVIDENCE, "the services have not been listed yet", world.now()));
+            return Optional.of(
+                    new Plan.Wait(Reason.STALE_EVIDENCE, "the services have not been listed yet", world.now()));
         }
         List<String> constrained = workload.services().stream()
                 .filter(service -> service.wantsTasks() && requiresNodeId(service, nodeId))

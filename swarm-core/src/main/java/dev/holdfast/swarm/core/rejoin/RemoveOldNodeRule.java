@@ -102,7 +102,8 @@ public final class RemoveOldNodeRule implements Rule {
         String detail = node.name() + " was node " + node.id() + " and is now node " + successor.id();
         return switch (node.membership()) {
             case MANAGER ->
-                waitForStableMembership(world).orElseGet(() -> planDemotion(world, node, Reason.STALE_NODE_ENTRY, detail));
+                waitForStableMembership(world)
+                        .orElseGet(() -> planDemotion(world, node, Reason.STALE_NODE_ENTRY, detail));
             // The node is demoted, but Docker has yet to take it out of Raft. Until then it cannot be removed.
             case LEAVING -> Plan.nothingToDo();
             // The node is not a Raft member, whatever its role, so its removal does not affect the quorum.
@@ -131,7 +132,9 @@ public final class RemoveOldNodeRule implements Rule {
         // A manual join does not copy the labels, and the old entry is their only record.
         return new Plan.Refuse(
                 Reason.LABELS_WOULD_BE_LOST,
-                detail + "; copy the labels with sudo docker node update --label-add, or discard them with sudo docker node rm " + node.id());
+                detail
+                        + "; copy the labels with sudo docker node update --label-add, or discard them with sudo docker node rm "
+                        + node.id());
     }
 
     /** Returns whether this host cleans up: it is MASTER, or it is the leader and no MASTER is a working manager. */

@@ -168,9 +168,10 @@ public final class NetworkCheck {
         if (failing.isEmpty()) {
             return Optional.empty();
         }
-        String text = "connections through this node to tasks on other nodes have been hanging since a forced recovery ("
-                + LoadBalancer.describeNetworks(failing)
-                + "); restart Docker on this node";
+        String text =
+                "connections through this node to tasks on other nodes have been hanging since a forced recovery ("
+                        + LoadBalancer.describeNetworks(failing)
+                        + "); restart Docker on this node";
         return Optional.of(ownOverlayFault(snapshot, text));
     }
 

@@ -759,12 +759,14 @@ class AddressPolicyTest {
 
         assertThat(runSeconds(STARTUP_SECONDS)).containsOnly(FIT);
         assertThat(AddressFindings.of(a.builder.world()))
-                .containsExactly(new Finding(
-                        FindingCode.VIP_CLAIMED_TWICE,
-                        VIP,
-                        "dns and web claim VIP 10.0.0.70 but publish different ports",
-                        "Clients can reach only the services that run on the host that owns the VIP.",
-                        List.of("Publish the same ports on all of these services, or give each one its own VIP in its holdfast.address label.")));
+                .containsExactly(
+                        new Finding(
+                                FindingCode.VIP_CLAIMED_TWICE,
+                                VIP,
+                                "dns and web claim VIP 10.0.0.70 but publish different ports",
+                                "Clients can reach only the services that run on the host that owns the VIP.",
+                                List.of(
+                                        "Publish the same ports on all of these services, or give each one its own VIP in its holdfast.address label.")));
     }
 
     @Test
@@ -1121,9 +1123,10 @@ class AddressPolicyTest {
 
             assertThat(runSeconds(OVERLAY_SECONDS)).containsExactly(OUTDONE, FIT, FIT);
             assertThat(findings())
-                    .containsExactly("error: Overlay packets to or from host1 are being dropped."
-                            + " Details: overlay packets between a and b are lost; overlay packets between a and c are lost. They use UDP port 4789."
-                            + " | sudo holdfast doctor   # on host1; prints the firewall command that allows the traffic");
+                    .containsExactly(
+                            "error: Overlay packets to or from host1 are being dropped."
+                                    + " Details: overlay packets between a and b are lost; overlay packets between a and c are lost. They use UDP port 4789."
+                                    + " | sudo holdfast doctor   # on host1; prints the firewall command that allows the traffic");
 
             a.overlay = OverlayOutcome.UNTESTED;
             assertThat(runSeconds(OVERLAY_SECONDS))

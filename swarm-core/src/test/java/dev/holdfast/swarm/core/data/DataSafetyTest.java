@@ -327,7 +327,8 @@ class DataSafetyTest {
     void doesNotPinInObserveMode() {
         swarm.runsOn("m1").poll();
         swarm.builder.withHealMode(HealMode.OBSERVE);
-        Plan.Act restart = new Plan.Act(RESTART.operation(), Reason.OVERLAY_PARTITIONED, RequiredPolicy.AT_LEAST_MANUAL);
+        Plan.Act restart =
+                new Plan.Act(RESTART.operation(), Reason.OVERLAY_PARTITIONED, RequiredPolicy.AT_LEAST_MANUAL);
         assertThat(admit(restart)).isEqualTo(new Plan.WouldAct(restart));
     }
 

@@ -87,7 +87,8 @@ class PinsTest {
         assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE)).isEmpty();
 
         swarm.nodeDown(3).poll();
-        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE)).contains("--constraint-rm 'node.hostname == host3'");
+        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE))
+                .contains("--constraint-rm 'node.hostname == host3'");
     }
 
     /** Even a failed force may have stopped tasks. Only a cancelled force never reached Docker. */

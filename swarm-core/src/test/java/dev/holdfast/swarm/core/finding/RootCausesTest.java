@@ -1,26 +1,26 @@
 package dev.holdfast.swarm.core.finding;
 
 import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_DISCARDED;
+import static dev.holdfast.swarm.core.finding.FindingCode.DATA_HOST_UNAVAILABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.DATA_LEFT_BEHIND;
-import static dev.holdfast.swarm.core.finding.FindingCode.TEMPORARY_PIN;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
+import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_DESPITE_QUORUM;
 import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_EXTERNALLY;
-import static dev.holdfast.swarm.core.finding.FindingCode.RECOVERY_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOOK_FAILED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
-import static dev.holdfast.swarm.core.finding.FindingCode.OVERLAY_BROKEN;
-import static dev.holdfast.swarm.core.finding.FindingCode.NO_FAILOVER_TARGET;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_ON_HOLD;
+import static dev.holdfast.swarm.core.finding.FindingCode.NO_FAILOVER_TARGET;
 import static dev.holdfast.swarm.core.finding.FindingCode.NO_FAULT_TOLERANCE;
-import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_DESPITE_QUORUM;
+import static dev.holdfast.swarm.core.finding.FindingCode.OVERLAY_BROKEN;
+import static dev.holdfast.swarm.core.finding.FindingCode.RECOVERY_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_DEGRADED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NO_LEADER;
+import static dev.holdfast.swarm.core.finding.FindingCode.TEMPORARY_PIN;
 import static dev.holdfast.swarm.core.finding.FindingCode.TWO_LEADERS;
-import static dev.holdfast.swarm.core.finding.FindingCode.DATA_HOST_UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -74,7 +74,11 @@ class RootCausesTest {
         assertThat(grouped)
                 .map(root -> root.flatten().map(Finding::key).toList())
                 .containsExactly(
-                        List.of("node-down/m2", "temporary-pin/cache", "service-degraded/db", "data-host-unavailable/db"),
+                        List.of(
+                                "node-down/m2",
+                                "temporary-pin/cache",
+                                "service-degraded/db",
+                                "data-host-unavailable/db"),
                         List.of("node-down/m1", "node-on-hold/m1"));
     }
 

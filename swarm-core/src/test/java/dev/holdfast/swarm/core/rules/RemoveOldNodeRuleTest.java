@@ -228,7 +228,8 @@ class RemoveOldNodeRuleTest {
     static Stream<Arguments> cleanups() {
         return Stream.of(
                 argumentSet("too early", unreachable(3), SETTLE_SECONDS - 1, NO_ACTION),
-                argumentSet("Raft member is demoted first", unreachable(3), SETTLE_SECONDS, "demote m3 stale-node-entry"),
+                argumentSet(
+                        "Raft member is demoted first", unreachable(3), SETTLE_SECONDS, "demote m3 stale-node-entry"),
                 argumentSet("worker", downWorker(3), SETTLE_SECONDS, "remove m3 stale-node-entry"),
                 argumentSet("manager outside Raft", downOutsideRaft(3), SETTLE_SECONDS, "remove m3 stale-node-entry"),
                 argumentSet("old entry is still up", manager(3), TEN_MINUTES, NO_ACTION),

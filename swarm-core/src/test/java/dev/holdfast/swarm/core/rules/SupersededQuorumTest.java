@@ -102,7 +102,8 @@ class SupersededQuorumTest {
     void warnsEvenIfNoChangeWasDropped() {
         builder.runSeconds(WORKING_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 40);
-        assertWarningEverywhere(SUPERSEDED + ". host3 .* Holdfast found no missing changes, but its record can be incomplete.");
+        assertWarningEverywhere(
+                SUPERSEDED + ". host3 .* Holdfast found no missing changes, but its record can be incomplete.");
     }
 
     @Test

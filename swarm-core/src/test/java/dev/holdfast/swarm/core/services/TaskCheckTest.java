@@ -99,7 +99,8 @@ class TaskCheckTest {
         addTask(RUNNING, RUNNING, secondsAgo(100));
 
         setNodeState(NodeState.UNKNOWN);
-        assertThat(checkWithReplicas(1)).containsExactly("unknown: web has a task on h1, which has not reported to the leader yet");
+        assertThat(checkWithReplicas(1))
+                .containsExactly("unknown: web has a task on h1, which has not reported to the leader yet");
         // The node explains only one missing task, so a second one is certainly a fault.
         assertThat(checkWithReplicas(2)).singleElement().asString().startsWith("bad: web has 0/2 replicas running");
         setNodeState(NodeState.DOWN);
@@ -121,7 +122,10 @@ class TaskCheckTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"No such container, 'unknown: web has 0/1 replicas running'", "unhealthy, 'bad: web has 0/1 replicas running (last error: unhealthy)'"})
+    @CsvSource({
+        "No such container, 'unknown: web has 0/1 replicas running'",
+        "unhealthy, 'bad: web has 0/1 replicas running (last error: unhealthy)'"
+    })
     void excusesASlowStartAfterABootButNotAfterAFailure(String error, String text) {
         addTask(SHUTDOWN, FAILED, secondsAgo(55), error);
         addTask(RUNNING, TaskState.STARTING, secondsAgo(50));
@@ -138,7 +142,8 @@ class TaskCheckTest {
         addTask(SHUTDOWN, FAILED, secondsAgo(20), "exit 1");
         addTask(SHUTDOWN, FAILED, secondsAgo(10), "exit 2");
         addTask(RUNNING, RUNNING, secondsAgo(1));
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 1/1 replicas running, and its tasks keep exiting (last error: exit 2)");
+        assertThat(checkWithReplicas(1))
+                .containsExactly("bad: web has 1/1 replicas running, and its tasks keep exiting (last error: exit 2)");
     }
 
     @Test
@@ -166,7 +171,8 @@ class TaskCheckTest {
         addTask(SHUTDOWN, COMPLETE, secondsAgo(601));
         assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("good: web is waiting for its next run");
         addTask(SHUTDOWN, FAILED, secondsAgo(500), "exit 1");
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 0/1 replicas running (last error, 8 min ago: exit 1)");
+        assertThat(checkWithReplicas(1))
+                .containsExactly("bad: web has 0/1 replicas running (last error, 8 min ago: exit 1)");
     }
 
     @Test
@@ -202,7 +208,8 @@ class TaskCheckTest {
         addTask(SHUTDOWN, COMPLETE, secondsAgo(9));
         assertThat(checkWithReplicas(1)).containsExactly("unknown: web has 0/1 replicas running");
         addTask(SHUTDOWN, COMPLETE, secondsAgo(15));
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 0/1 replicas running, and its tasks keep exiting");
+        assertThat(checkWithReplicas(1))
+                .containsExactly("bad: web has 0/1 replicas running, and its tasks keep exiting");
     }
 
     @Test
@@ -222,14 +229,16 @@ class TaskCheckTest {
     @Test
     void showsAgeOfOldError() {
         addTask(SHUTDOWN, FAILED, secondsAgo(400), "exit 1");
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 0/1 replicas running (last error, 6 min ago: exit 1)" + GIVEN_UP);
+        assertThat(checkWithReplicas(1))
+                .containsExactly("bad: web has 0/1 replicas running (last error, 6 min ago: exit 1)" + GIVEN_UP);
     }
 
     @Test
     void countsRestartingGlobalTaskAsMissing() {
         addTask(READY, READY, secondsAgo(1));
         addTask(SHUTDOWN, FAILED, secondsAgo(2), "exit 1");
-        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("bad: web has 0/1 replicas running (last error: exit 1)");
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL))
+                .containsExactly("bad: web has 0/1 replicas running (last error: exit 1)");
     }
 
     @Test
@@ -271,7 +280,8 @@ class TaskCheckTest {
                 .containsExactly("bad: the tasks of web keep failing (last error: exit 1)");
         // Without the running task, the job has failed for good.
         tasks.removeFirst();
-        assertThat(checkWithReplicas(ServiceBuilder.JOB)).containsExactly("bad: the last task of web failed (last error: exit 1)");
+        assertThat(checkWithReplicas(ServiceBuilder.JOB))
+                .containsExactly("bad: the last task of web failed (last error: exit 1)");
     }
 
     @Test
@@ -293,7 +303,8 @@ class TaskCheckTest {
         assertThat(checkWithReplicas(ServiceBuilder.GLOBAL))
                 .containsExactly("bad: no node is eligible to run web, so nothing serves its published port");
         addTask(SHUTDOWN, COMPLETE, secondsAgo(7));
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web has completed, so nothing serves its published port");
+        assertThat(checkWithReplicas(1))
+                .containsExactly("bad: web has completed, so nothing serves its published port");
         assertThat(checkWithReplicas(0)).isEmpty();
     }
 
@@ -306,10 +317,13 @@ class TaskCheckTest {
     void reportsDoneOnlyIfNewestTaskOfEverySlotCompleted() {
         addTask(SHUTDOWN, COMPLETE, secondsAgo(50));
         addTask(SHUTDOWN, FAILED, secondsAgo(7), "exit 1");
-        assertThat(checkWithReplicas(1)).containsExactly("bad: web has 0/1 replicas running (last error: exit 1)" + GIVEN_UP);
-        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("bad: the last task of web failed (last error: exit 1)");
+        assertThat(checkWithReplicas(1))
+                .containsExactly("bad: web has 0/1 replicas running (last error: exit 1)" + GIVEN_UP);
+        assertThat(checkWithReplicas(ServiceBuilder.GLOBAL))
+                .containsExactly("bad: the last task of web failed (last error: exit 1)");
         slot = 2;
         addTask(SHUTDOWN, COMPLETE, secondsAgo(1));
-        assertThat(checkWithReplicas(2)).containsExactly("bad: web has 0/2 replicas running (last error: exit 1)" + GIVEN_UP);
+        assertThat(checkWithReplicas(2))
+                .containsExactly("bad: web has 0/2 replicas running (last error: exit 1)" + GIVEN_UP);
     }
 }

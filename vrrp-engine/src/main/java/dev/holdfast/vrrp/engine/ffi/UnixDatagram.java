@@ -25,8 +25,7 @@ public final class UnixDatagram {
             MemorySegment address = Layouts.sockaddrUn(arena, name);
             MemorySegment data = arena.allocateFrom(JAVA_BYTE, text.getBytes(StandardCharsets.UTF_8));
             int fd = SystemCallException.check(
-                    "cannot open a Unix socket",
-                    libc.socket(Linux.AF_UNIX, Linux.SOCK_DGRAM | Linux.SOCK_CLOEXEC, 0));
+                    "cannot open a Unix socket", libc.socket(Linux.AF_UNIX, Linux.SOCK_DGRAM | Linux.SOCK_CLOEXEC, 0));
             try {
                 libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_SNDTIMEO, Layouts.timeval(arena, SEND_LIMIT_MICROS));
                 long sent = libc.sendto(fd, data, data.byteSize(), 0, address);

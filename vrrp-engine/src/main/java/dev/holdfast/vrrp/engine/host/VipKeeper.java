@@ -252,7 +252,9 @@ public final class VipKeeper implements AddressInstaller.Devices {
                 now,
                 join(added) + " " + howItVanished(now, added)
                         + (lifetime.hasExpired(now, spec) ? "" : remover.describe(port))
-                        + (repairs.isExceeded() ? "; it keeps disappearing, and is now restored once per second" : "; restored"));
+                        + (repairs.isExceeded()
+                                ? "; it keeps disappearing, and is now restored once per second"
+                                : "; restored"));
     }
 
     private String howItVanished(long now, List<VipAddress> vanished) {

@@ -59,7 +59,8 @@ public final class EngineLoop implements DescriptorWatcher {
         Libc.load();
         if (!Epoll.isAvailable()) {
             throw new EngineException(
-                    "epoll is not available; Holdfast requires Linux on x86-64 or aarch64", Epoll.unavailabilityCause());
+                    "epoll is not available; Holdfast requires Linux on x86-64 or aarch64",
+                    Epoll.unavailabilityCause());
         }
         this.loop = new SingleThreadIoEventLoop(/* parent= */ null, threads, EpollIoHandler.newFactory()) {
             // Netty's default queue spins until a producer has finished its offer. If the real-time loop has preempted
@@ -216,8 +217,7 @@ public final class EngineLoop implements DescriptorWatcher {
             this.libc = libc;
             this.setting = arena.allocate(Layouts.ITIMERSPEC);
             this.fd = SystemCallException.check(
-                    "cannot create a timer",
-                    libc.timerfdCreate(BootClock.ID, Linux.TFD_NONBLOCK | Linux.TFD_CLOEXEC));
+                    "cannot create a timer", libc.timerfdCreate(BootClock.ID, Linux.TFD_NONBLOCK | Linux.TFD_CLOEXEC));
         }
 
         void fired() {

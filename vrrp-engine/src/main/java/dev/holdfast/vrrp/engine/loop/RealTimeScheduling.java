@@ -60,8 +60,8 @@ public final class RealTimeScheduling {
             String reason = Errno.EPERM.is(result)
                     ? "CAP_SYS_NICE is missing, or its cgroup has no real-time budget"
                     : Errno.describe(result);
-            return Optional.of("Cannot " + (realTime ? "enable" : "disable") + " real-time scheduling for " + name + ": "
-                    + reason + "; advertisements may be delayed when the host is busy");
+            return Optional.of("Cannot " + (realTime ? "enable" : "disable") + " real-time scheduling for " + name
+                    + ": " + reason + "; advertisements may be delayed when the host is busy");
         }
     }
 

@@ -159,8 +159,7 @@ public final class ArpPing {
             // Zero would mean to wait for ever.
             MemorySegment timeout = Layouts.timeval(arena, Math.max(1, left / 1000));
             SystemCallException.check(
-                    "cannot set a receive timeout",
-                    libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, timeout));
+                    "cannot set a receive timeout", libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, timeout));
             long length = libc.recv(fd, received, 0);
             OptionalLong mac = length > 0 ? replyFrom(received.asSlice(0, length), isReply) : OptionalLong.empty();
             if (mac.isPresent() || (length < 0 && !Errno.EAGAIN.is(length) && !Errno.EINTR.is(length))) {

@@ -34,8 +34,8 @@ public final class NeighbourSendSocket implements AutoCloseable {
         this.libc = libc;
         // Protocol 0: it receives nothing, so nothing piles up.
         int type = Linux.SOCK_RAW | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC;
-        this.fd = SystemCallException.check(
-                "cannot open a packet socket for ARP", libc.socket(Linux.AF_PACKET, type, 0));
+        this.fd =
+                SystemCallException.check("cannot open a packet socket for ARP", libc.socket(Linux.AF_PACKET, type, 0));
         this.frame = arena.allocate(NeighborDiscovery.LENGTH, 8);
         this.address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, 0, BROADCAST);
         this.ipv6Address = Layouts.sockaddrLl(arena, Linux.ETH_P_IPV6, 0, BROADCAST);

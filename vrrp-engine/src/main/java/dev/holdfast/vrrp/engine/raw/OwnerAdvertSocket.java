@@ -32,7 +32,8 @@ final class OwnerAdvertSocket extends Ipv4Socket {
     @Override
     void configure() {
         SystemCallException.check(
-                "cannot attach a filter to the packet socket for advertisements", Bpf.attach(libc, fd, program(sources)));
+                "cannot attach a filter to the packet socket for advertisements",
+                Bpf.attach(libc, fd, program(sources)));
         SystemCallException.check(
                 "cannot bind the packet socket for advertisements",
                 libc.bind(fd, Layouts.sockaddrLl(arena, Linux.ETH_P_IP, ifindex, ANY)));

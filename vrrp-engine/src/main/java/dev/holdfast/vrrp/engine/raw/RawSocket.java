@@ -118,7 +118,8 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
         RawSocket socket = open(libc, family, ifindex);
         socket.sendOnly = true;
         try {
-            SystemCallException.check("cannot attach a filter to the raw socket", Bpf.attach(libc, socket.fd, Bpf.DROP));
+            SystemCallException.check(
+                    "cannot attach a filter to the raw socket", Bpf.attach(libc, socket.fd, Bpf.DROP));
             if (family == IpFamily.IPV6) {
                 socket.set("set to allow a non-local source", Linux.IPPROTO_IPV6, Linux.IPV6_FREEBIND, 1);
             }

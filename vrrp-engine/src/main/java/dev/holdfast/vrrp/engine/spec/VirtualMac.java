@@ -51,7 +51,8 @@ public record VirtualMac(String interfaceName, long address, Transmit transmit) 
      */
     public static long parseAddress(String text) {
         if (!FORM.matcher(text).matches()) {
-            throw new IllegalArgumentException("\"" + text + "\" is not a MAC address; expected six bytes, such as 02:00:00:00:00:33");
+            throw new IllegalArgumentException(
+                    "\"" + text + "\" is not a MAC address; expected six bytes, such as 02:00:00:00:00:33");
         }
         long address = MacAddress.toLong(HexFormat.ofDelimiter(":").parseHex(text));
         if (!isUnicast(address)) {

@@ -83,7 +83,8 @@ public record VirtualRoute(
         }
         if (type != Type.UNICAST
                 && (gateway.isPresent() || device.isPresent() || source.isPresent() || onlink || !nextHops.isEmpty())) {
-            throw new IllegalArgumentException("a route of type " + type.word() + " cannot have via, dev, src or onlink");
+            throw new IllegalArgumentException(
+                    "a route of type " + type.word() + " cannot have via, dev, src or onlink");
         }
         if (type == Type.UNICAST && gateway.isEmpty() && device.isEmpty() && nextHops.isEmpty()) {
             throw new IllegalArgumentException("the route to " + destination + " needs via ADDRESS or dev INTERFACE");

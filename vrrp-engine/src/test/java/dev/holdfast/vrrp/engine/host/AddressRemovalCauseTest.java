@@ -16,7 +16,8 @@ class AddressRemovalCauseTest {
     void namesRunningProcessOrGivesPidOfEndedOne() throws IOException {
         Files.writeString(Files.createDirectories(root.resolve("proc/77")).resolve("comm"), "systemd-network\n");
         assertThat(new AddressRemovalCause(root).describe(77)).isEqualTo(", removed by systemd-network (process 77)");
-        assertThat(new AddressRemovalCause(root).describe(78)).isEqualTo(", removed by process 78, which has since exited");
+        assertThat(new AddressRemovalCause(root).describe(78))
+                .isEqualTo(", removed by process 78, which has since exited");
     }
 
     @Test
