@@ -35,7 +35,7 @@ final class ChaosCluster {
 
     static final Set<String> WITH_VOLUME = Set.of("shop_redis", "shop_postgres", "shop_collector");
 
-    private static final String STANDALONE_HOST = "h3";
+    static final String STANDALONE_HOST = "h3";
     private static final int STANDALONE_PORT = 8080;
 
     private static final String VERSION = "version: \"3.8\"\n";
@@ -138,12 +138,21 @@ final class ChaosCluster {
     }
 
     private void startStandaloneContainer() {
-        // After a crash, dockerd stops the containers that it finds, and records that as a stop by the user. With the
-        // policy unless-stopped, the container would stay down after kill-docker, with or without Holdfast.
-        String command = "run --detach --name=standalone --restart=always --stop-signal=KILL"
+        // This is the restart policy that the documentation recommends for containers on an overlay network.
+        String command = "run --detach --name=standalone --restart=unless-stopped --stop-signal=KILL"
                 + " --network=shop_default --publish=%d:80 %s /bin/busybox httpd -f -p 80 -h /"
                         .formatted(STANDALONE_PORT, Dockerd.IMAGE);
         engine(STANDALONE_HOST).docker(command.split(" "));
+    }
+
+    /**
+     * Starts the standalone container, as its operator must after dockerd has crashed. The new daemon stops the
+     * containers that it finds and records that as a stop by the user, with or without Holdfast. Returns whether
+     * Docker could start it.
+     */
+    boolean startStandaloneContainerAfterCrash() {
+        return client.succeeds(
+                "timeout", "30", "docker", "-H", engine(STANDALONE_HOST).url(), "start", "standalone");
     }
 
     /** Returns whether the standalone container answers the client, and reaches the catalog over the overlay network. */

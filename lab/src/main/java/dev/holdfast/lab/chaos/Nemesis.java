@@ -58,6 +58,11 @@ final class Nemesis {
         List.copyOf(repairs).reversed().forEach(this::perform);
         Instant lastStep = Instant.now();
         starts.values().forEach(CompletableFuture::join);
+        if (recipe.stream()
+                .anyMatch(step ->
+                        step.verb() == Verb.KILL_DOCKER && step.arguments().contains(ChaosCluster.STANDALONE_HOST))) {
+            await("the standalone container to start", Checker.RECOVERY_LIMIT, cluster::startStandaloneContainerAfterCrash);
+        }
         return new Episode(begun, lastStep, List.copyOf(forceDelays), List.copyOf(failures));
     }
 
