@@ -55,7 +55,7 @@ class HealerSelectionTest {
         cluster.loseHosts(3, 4, 5);
         cluster.host2.probeOverrides.put(/* host number */ 3, ProbeOutcome.ANSWERS);
         cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.QUORUM_STILL_POSSIBLE);
-        assertThat(cluster.host1.plan.detail().orElseThrow()).contains("host3 (10.0.0.3:2377) as a2 says");
+        assertThat(cluster.host1.plan.detail().orElseThrow()).contains("host3 (10.0.0.3:2377) according to a2");
     }
 
     @ClusterTest(managers = 5)

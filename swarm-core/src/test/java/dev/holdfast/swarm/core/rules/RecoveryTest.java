@@ -108,8 +108,8 @@ class RecoveryTest {
 
         assertThat(host.withReachableManagers(3).runSeconds(200).actionLog()).isEmpty();
         assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse result-unknown");
-        assertThat(findingCodes(host)).contains(FindingCode.REPAIR_BLOCKED);
-        assertThat(findingCodes(host.restartDaemon().runSeconds(10))).doesNotContain(FindingCode.REPAIR_BLOCKED);
+        assertThat(findingCodes(host)).contains(FindingCode.RECOVERY_INCOMPLETE);
+        assertThat(findingCodes(host.restartDaemon().runSeconds(10))).doesNotContain(FindingCode.RECOVERY_INCOMPLETE);
     }
 
     @Test
@@ -359,7 +359,7 @@ class RecoveryTest {
     void reportsARestartThatIsLeftToTheOperatorUntilItIsDone() {
         RecoveryFixture withoutRestartCommand =
                 new RecoveryFixture(List.of()).force().runSeconds(70);
-        assertThat(findingCodes(withoutRestartCommand)).contains(FindingCode.REPAIR_BLOCKED);
+        assertThat(findingCodes(withoutRestartCommand)).contains(FindingCode.RECOVERY_INCOMPLETE);
         // The warning must outlast both the return of the managers and the recovery itself.
         withoutRestartCommand.moveTaskToReturnedManager();
         withoutRestartCommand.builder.advanceClock(Duration.ofDays(3));
