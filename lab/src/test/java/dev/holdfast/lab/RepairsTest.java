@@ -158,7 +158,7 @@ class RepairsTest {
                     trial.agent(master).process().awaitLine("[services-still-running]", REPAIR);
                     assertThat(trial.agent(master).command("status", "localhost"))
                             .containsPattern(
-                                    "Services: +\\d services ran before, and all run.*; a force would stop \\d container");
+                                    "Services: +all \\d services are still running.*; a forced recovery would stop \\d container");
 
                     worker.docker("rm", "--force", containers(worker, "db").getFirst());
 

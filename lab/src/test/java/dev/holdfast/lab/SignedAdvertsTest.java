@@ -115,7 +115,7 @@ class SignedAdvertsTest {
         awaitHeard(second, 20);
 
         assertThat(second.command("status", "localhost"))
-                .containsPattern("Seen: .* is 3(599|600) s ahead of this host's");
+                .containsPattern("advertisements show that .* is 3(599|600) s ahead of this host's");
         assertThat(second.log()).containsPattern("hmac_stale: the clock of .* is 3(599|600) s ahead of this host's");
 
         first.terminate();

@@ -171,9 +171,9 @@ final class MessageComposer {
         boolean hasHost = over.stream().anyMatch(MessageComposer::isAboutHost);
         lines.add(oneLine(byKind.getOrDefault(true, List.of()).stream().map(this::describeEnd)));
         List<Alert> others = byKind.getOrDefault(false, List.of());
-        others.stream().limit(MAX_ITEMS).map(this::describeEnd).forEach(lines::add);
+        others.stream().limit(MAX_ITEMS).map(this::describeEnd).distinct().forEach(lines::add);
         if (others.size() > MAX_ITEMS) {
-            lines.add("Also resolved: " + list(others.stream().skip(MAX_ITEMS).map(Alert::title)));
+            lines.add("Also resolved: " + list(others.stream().skip(MAX_ITEMS).map(this::describeOutcome)));
         }
         if (hasHost) {
             lines.add(describeVips(history.failovers()));
@@ -188,7 +188,11 @@ final class MessageComposer {
         }
         return Optional.ofNullable(history.ends().get(alert.id()))
                 .map(Event::text)
-                .orElse(returned.orElse("Resolved: " + alert.title()) + ".");
+                .orElse(returned.orElse("Resolved: " + describeOutcome(alert)) + ".");
+    }
+
+    private String describeOutcome(Alert alert) {
+        return Transition.describeEnd(alert.toFinding(), alert.title(), report);
     }
 
     private Optional<String> describeReturn(Alert alert) {
@@ -216,7 +220,7 @@ final class MessageComposer {
             return "Resolved: " + describeReturn(host.get()).orElse(describeAbsence(host.get()));
         }
         Alert first = alerts.getFirst();
-        return "Resolved: " + describeReturn(first).orElse(first.title())
+        return "Resolved: " + describeOutcome(first)
                 + (alerts.size() > 1 ? " (and " + (alerts.size() - 1) + " more)" : "");
     }
 

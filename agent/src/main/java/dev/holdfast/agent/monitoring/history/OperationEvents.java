@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.plan.Action;
@@ -20,7 +21,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -73,7 +73,7 @@ final class OperationEvents {
                 recentKeys.add(pinKey);
                 if (isNew(pinKey, timeline)) {
                     Description text = Description.of(
-                                    self, self + " pinned " + Operation.ServicePin.describe(List.of(pin)))
+                                    self, self + " pinned " + describePins(List.of(pin), " to "))
                             .because(Reason.PIN_NEEDED.text());
                     Duration age = world.now().since(entry.endedAt());
                     events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));
@@ -245,19 +245,25 @@ final class OperationEvents {
             case Operation.Join _ -> Optional.of("joined the Swarm");
             case Operation.Demote _ -> Optional.of("demoted " + node);
             case Operation.Remove _ -> Optional.of("removed the node " + node);
-            case Operation.Pin pin -> Optional.of("pinned " + Operation.ServicePin.describe(pin.pins()));
-            case Operation.Unpin unpin -> Optional.of("unpinned " + Operation.ServicePin.describe(unpin.pins()));
+            case Operation.Pin pin -> Optional.of("pinned " + describePins(pin.pins(), " to "));
+            case Operation.Unpin unpin -> Optional.of("unpinned " + describePins(unpin.pins(), " from "));
             case Operation.Drain _, Operation.Pause _ ->
-                Optional.of(operation.nodeIds().stream()
-                        .map(world.persistentState().taskMap()::hostOf)
-                        .collect(Collectors.joining(
-                                ", ", operation instanceof Operation.Drain ? "drained " : "paused ", "")));
-            case Operation.Activate _ -> Optional.of("made the node " + node + " active again");
+                Optional.of((operation instanceof Operation.Drain ? "drained " : "paused ")
+                        + TextFormat.joinWithAnd(operation.nodeIds().stream()
+                                .map(world.persistentState().taskMap()::hostOf)
+                                .sorted()
+                                .toList()));
+            case Operation.Activate _ -> Optional.of("reactivated the node " + node);
             case Operation.Snapshot _,
                     Operation.AbortJoin _,
                     Operation.Label _,
                     Operation.Attach _,
                     Operation.EndRejoin _ -> Optional.empty();
         };
+    }
+
+    private static String describePins(List<Operation.ServicePin> pins, String preposition) {
+        return Excerpt.join(
+                ", ", pins.stream().map(pin -> pin.service() + preposition + pin.host()).toList());
     }
 }

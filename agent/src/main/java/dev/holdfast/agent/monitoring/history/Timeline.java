@@ -288,7 +288,7 @@ final class Timeline {
         String after = clocksAgree && wasWatched ? " after " + TextFormat.duration(duration) : "";
         String title = end.event().kind().isReturn()
                 ? titleOf(end) + after
-                : "Resolved" + after + ": " + titleOf(open.start());
+                : "Resolved" + after + ": " + titleOf(end);
         addItem(end, text -> Description.of(text.subject(), title), Duration.ZERO);
     }
 

@@ -130,7 +130,7 @@ public final class ProblemTracker {
                 .filter(problem -> problem.isFiring() != wasFiring(problem.id()))
                 // An outage is only reported separately if it makes an open problem worse.
                 .filter(problem -> !problem.outage() || (problem.isFiring() && wasFiring(problem.key())))
-                .map(problem -> describe(problem, presence, now))
+                .map(problem -> describe(problem, report, now))
                 .toList();
         problems.clear();
         reported.values().stream()
@@ -328,17 +328,15 @@ public final class ProblemTracker {
                 .anyMatch(finding -> finding.code() == code && finding.subject().equals(subject));
     }
 
-    private Transition describe(Problem problem, Presence presence, Timestamp now) {
+    private Transition describe(Problem problem, ClusterReport report, Timestamp now) {
         Finding finding = problem.finding();
         if (problem.isFiring()) {
             return new Transition(problem, finding.title(), /* returned= */ false, now.since(problem.since()));
         }
-        // Any end but a return may also mean that the operator has accepted the fault, or has removed its subject.
-        Optional<String> returned = Transition.describeReturn(finding, presence);
         return new Transition(
                 problem,
-                returned.orElse(firstTitles.getOrDefault(problem.key(), finding.title())),
-                returned.isPresent(),
+                Transition.describeEnd(finding, firstTitles.getOrDefault(problem.key(), finding.title()), report),
+                Transition.describeReturn(finding, report.presence()).isPresent(),
                 now.since(problem.goneSince().orElse(now)));
     }
 }

@@ -332,10 +332,10 @@ public final class ClusterFindings {
                         String.join(" and ", leaders.values()) + " each claim to be the Swarm leader",
                         "This is brief if an old leader is stepping down. If it persists, the Swarm has a split-brain, and tasks may run twice.",
                         """
-                        docker node ls   # on each of them; if both still lead, keep the one with more nodes
-                        docker service ls; docker secret ls; docker config ls   # on both: what only the other has will be lost
-                        docker swarm leave --force   # on the other, after you have recreated those objects; this stops its tasks
-                        docker swarm join-token manager   # on the one that you keep; run what it prints on the other""");
+                        sudo docker node ls   # on each of them; if both still lead, keep the one with more nodes
+                        sudo docker service ls; sudo docker secret ls; sudo docker config ls   # on both: what only the other has will be lost
+                        sudo docker swarm leave --force   # on the other, after you have recreated those objects; this stops its tasks
+                        sudo docker swarm join-token manager   # on the one that you keep; run what it prints on the other""");
             }
         }
     }

@@ -47,8 +47,8 @@ public final class TextFormat {
             shown.forEach(effect -> text.append(("also: " + formatFinding(effect, printed)).indent(2)));
             int folded = cause.effects().size() - shown.size();
             if (folded > 0) {
-                text.append("  " + folded + (folded == 1 ? " more consequence" : " more consequences")
-                        + ": holdfast status --verbose\n");
+                text.append("  " + folded + (folded == 1 ? " related problem" : " related problems")
+                        + " (see holdfast status --verbose)\n");
             }
         }
         return text.toString();

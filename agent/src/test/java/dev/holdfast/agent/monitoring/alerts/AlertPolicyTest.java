@@ -435,7 +435,7 @@ class AlertPolicyTest {
 
         assertThat(cluster.messages())
                 .extracting(AlertMessage::title)
-                .containsExactly("service-degraded", "no-master", "Resolved: no-master");
+                .containsExactly("service-degraded", "no-master", "Resolved: \"no-master\" no longer applies");
     }
 
     @Test

@@ -78,7 +78,7 @@ class OperationEventsTest {
 
         assertThat(eventTextsFor(force, new Operation.Pin(List.of(addedByAgent))))
                 .filteredOn(line -> line.startsWith("a pinned"))
-                .containsExactlyInAnyOrder("a pinned web on b", "a pinned db on b");
+                .containsExactlyInAnyOrder("a pinned web to b", "a pinned db to b");
     }
 
     private static Operation.ServicePin pinToNodeB(String service) {

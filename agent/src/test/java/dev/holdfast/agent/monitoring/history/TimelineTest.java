@@ -30,7 +30,7 @@ class TimelineTest {
         start("error", "a", "b", "c");
         end("error", "a", "c", "b");
 
-        assertHistory("a: error starts.", "Resolved after 30 s: a: error starts.");
+        assertHistory("a: error starts.", "Resolved after 30 s: a: error ends.");
     }
 
     @Test
@@ -42,9 +42,9 @@ class TimelineTest {
 
         assertHistory(
                 "a: error starts.",
-                "Resolved after 10 s: a: error starts.",
+                "Resolved after 10 s: a: error ends.",
                 "b: error starts.",
-                "Resolved after 10 s: b: error starts.");
+                "Resolved after 10 s: b: error ends.");
     }
 
     @Test

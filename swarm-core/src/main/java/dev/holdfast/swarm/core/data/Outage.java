@@ -199,24 +199,27 @@ public record Outage(
                 + (degradedServices.isEmpty() ? "" : "; with lost replicas: " + Excerpt.join(", ", degradedServices))
                 + (unschedulable.isEmpty() ? "" : "; a leader could not start " + Excerpt.join(", ", unschedulable))
                 + (nonEssential.isEmpty() ? "" : "; not essential: " + Excerpt.join(", ", nonEssential))
-                + "; a force would stop " + describeLocalContainers() + " here, and restart Docker";
+                + "; a forced recovery would " + describeLocalStops() + "restart Docker on this host";
     }
 
     /** Says only which services have stopped. */
     public String describeServices() {
         if (!known) {
-            return "not known what ran where";
+            return "it is not known where the services were running";
         }
         if (stoppedServices.isEmpty()) {
-            return runningServices
-                    + (runningServices == 1 ? " service ran before, and it runs" : " services ran before, and all run");
+            return switch (runningServices) {
+                case 0 -> "no services were running";
+                case 1 -> "the only service is still running";
+                default -> "all " + runningServices + " services are still running";
+            };
         }
         return "without a running task: " + Excerpt.join(", ", stoppedServices);
     }
 
-    private String describeLocalContainers() {
+    private String describeLocalStops() {
         return localContainers
-                .map(count -> count == 1 ? "1 container" : count + " containers")
-                .orElse("the service containers");
+                .map(count -> count == 0 ? "" : "stop " + count + (count == 1 ? " container and " : " containers and "))
+                .orElse("stop the service containers and ");
     }
 }

@@ -249,6 +249,6 @@ public final class Advice {
 
     /** Returns the commands that remove a lost host from the Swarm. The caller has validated the name. */
     public static List<String> removeNode(String node) {
-        return List.of("docker node demote " + node, "docker node rm --force " + node);
+        return List.of("sudo docker node demote " + node, "sudo docker node rm --force " + node);
     }
 }

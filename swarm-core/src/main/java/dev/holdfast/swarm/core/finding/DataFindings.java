@@ -168,7 +168,7 @@ public final class DataFindings {
                         "These services may still be running on it: "
                                 + Excerpt.join(", ", Writers.of(world).namesOn(node))
                                 + ". Holdfast does not pause the node, because the policy is observe.",
-                        "docker node update --availability pause " + taskMap.hostOf(node.id())
+                        "sudo docker node update --availability pause " + taskMap.hostOf(node.id())
                                 + "   # activate it again once its old tasks have stopped"))
                 .toList();
     }
@@ -207,8 +207,8 @@ public final class DataFindings {
         String subject = services.size() == 1 ? services.getFirst().name() : services.size() + " services";
         String title =
                 subject + (services.size() == 1 ? " is not pinned to its data" : " are not pinned to their data");
-        String detail = "After a reboot, crash or update, Swarm may start these services on a host without their data: "
-                + names(services.stream()) + ".";
+        String detail = "After a reboot, crash or update, Swarm may start " + names(services.stream())
+                + " on a host that does not have " + (services.size() == 1 ? "its" : "their") + " data.";
         String unpinnable = names(risks.stream()
                 .filter(risk -> risk.pin().isEmpty() && risk.mayMove(taskMap))
                 .map(DataRisk::spec));

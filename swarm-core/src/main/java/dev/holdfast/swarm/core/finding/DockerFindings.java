@@ -132,8 +132,10 @@ final class DockerFindings {
                 FindingCode.NO_FAULT_TOLERANCE,
                 Finding.SWARM,
                 "The Swarm cannot tolerate another manager failure",
-                "Only " + quorum.votes() + " of " + quorum.members() + " managers are reachable, and the quorum is "
-                        + quorum.requiredVotes() + ".",
+                quorum.votes() == quorum.members()
+                        ? "It has " + quorum.members() + " managers, and needs all of them for a quorum."
+                        : "Only " + quorum.votes() + " of " + quorum.members()
+                                + " managers are reachable, and the quorum is " + quorum.requiredVotes() + ".",
                 "sudo docker node ls   # bring back the Unreachable manager; if it is permanently lost, demote it and promote a worker");
         // A manager that returns after a force gets its vote back by itself.
         boolean managerReturns = world.nodes().stream().anyMatch(node -> node.isReady() && node.isOutsideRaft());

@@ -65,7 +65,7 @@ public final class Findings {
             findings.add(new Finding(
                     FindingCode.RECOVERY_IN_PROGRESS,
                     Finding.SWARM,
-                    host + " is repairing the Swarm",
+                    host + " is recovering the Swarm",
                     "The recovery restarts Docker and the containers on " + host + ".",
                     List.of()));
         }
@@ -144,10 +144,10 @@ public final class Findings {
         String nodeId =
                 world.persistentState().nodeRoles().ownNode().map(OwnNode::id).orElse("NODE");
         return List.of(
-                "docker node ls   # on another manager; continue only if it shows a Leader, and this host is not Reachable",
-                "docker node demote " + nodeId + "   # on that manager, if it is listed as Unreachable",
-                "docker swarm join-token manager   # on that manager; use worker if you demoted this host on purpose",
-                "docker swarm leave --force   # on this host; stops its tasks",
-                "docker swarm join --token TOKEN MANAGER:2377   # on this host, as printed");
+                "sudo docker node ls   # on another manager; continue only if it shows a Leader, and this host is not Reachable",
+                "sudo docker node demote " + nodeId + "   # on that manager, if it is listed as Unreachable",
+                "sudo docker swarm join-token manager   # on that manager; use worker if you demoted this host on purpose",
+                "sudo docker swarm leave --force   # on this host; stops its tasks",
+                "sudo docker swarm join --token TOKEN MANAGER:2377   # on this host, as printed");
     }
 }

@@ -167,7 +167,7 @@ final class PlacementFindings {
             return List.of(
                     "Wait until the old tasks on " + host + " have stopped, and do not activate it before then.");
         }
-        return node.get().active() ? List.of() : List.of("docker node update --availability active " + host);
+        return node.get().active() ? List.of() : List.of("sudo docker node update --availability active " + host);
     }
 
     /** Returns whether the service is a periodic job, or is never restarted and has completed a run. */
@@ -207,7 +207,7 @@ final class PlacementFindings {
     private static String updateCommand(SwarmService spec, List<String> constraintsToRemove, String options) {
         return constraintsToRemove.stream()
                 .map(constraint -> " --constraint-rm " + shellQuote(constraint))
-                .collect(Collectors.joining("", "docker service update", options + " " + spec.name()));
+                .collect(Collectors.joining("", "sudo docker service update", options + " " + spec.name()));
     }
 
     private static String shellQuote(String word) {

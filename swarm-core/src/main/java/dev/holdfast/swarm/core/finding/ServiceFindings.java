@@ -55,9 +55,9 @@ public final class ServiceFindings {
     }
 
     private static Finding toFinding(Key key, List<CheckResult> faults, World world) {
-        String detail = "Details: "
-                + Excerpt.join(
-                        "; ", faults.stream().map(CheckResult::text).distinct().toList()) + ".";
+        String detail = Excerpt.join(
+                        ". ", faults.stream().map(ServiceFindings::capitalize).distinct().toList())
+                + ".";
         FindingCode code = key.code();
         String name = key.subject();
         return switch (code) {
@@ -109,7 +109,7 @@ public final class ServiceFindings {
                         name,
                         name + " publishes a port on which it does not listen",
                         detail,
-                        "docker service update --publish-rm TARGET_PORT " + name + "   # if the port is not needed");
+                        "sudo docker service update --publish-rm TARGET_PORT " + name + "   # if the port is not needed");
             case SERVICE_UNREACHABLE ->
                 unreached(name, faults, detail, world)
                         .failingOn(findHostsOnPath(name, faults, world))
@@ -123,7 +123,7 @@ public final class ServiceFindings {
                                 name,
                                 "Docker fails to list the services",
                                 "Holdfast cannot monitor them.",
-                                "docker service ls")
+                                "sudo docker service ls")
                         : new Finding(
                                         code,
                                         name,
@@ -133,6 +133,13 @@ public final class ServiceFindings {
                                 .failingOn(findHostsToBlame(name, faults, world))
                                 .withOutage(!hasRunningTask(name, world));
         };
+    }
+
+    /** Returns the text of a check as the start of a sentence. The name of a service keeps its case. */
+    private static String capitalize(CheckResult fault) {
+        String text = fault.text();
+        boolean startsWithName = fault.service().filter(name -> text.startsWith(name + " ")).isPresent();
+        return startsWithName ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1);
     }
 
     /** The subject may also be a container that belongs to no service. */
@@ -145,7 +152,7 @@ public final class ServiceFindings {
         String title = hosts.isEmpty() ? name + " is unreachable" : "Connections to " + name + " fail" + where;
         if (faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.SERVICE_NAME)) {
             return new Finding(
-                    FindingCode.SERVICE_UNREACHABLE, name, title, detail, "docker service update --force " + name);
+                    FindingCode.SERVICE_UNREACHABLE, name, title, detail, "sudo docker service update --force " + name);
         }
         if (faults.stream().noneMatch(fault -> fault.kind() == CheckResult.Kind.FORWARDING)) {
             return new Finding(
@@ -237,9 +244,9 @@ public final class ServiceFindings {
 
     private static String remedyForMissingTasks(String name, World world) {
         if (isStranded(name, world)) {
-            return "docker service update --force " + name;
+            return "sudo docker service update --force " + name;
         }
-        String show = "docker service ps --no-trunc " + name;
+        String show = "sudo docker service ps --no-trunc " + name;
         // A daemon that was killed while a task started keeps that task's ports allocated until its next restart.
         return failedTasks(name, world).anyMatch(SwarmTask::hasFoundPortAllocated)
                 ? show + "\nsudo systemctl restart docker   # where it fails, if docker ps shows nothing with that port"

@@ -141,8 +141,8 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         List<String> steps = new ArrayList<>();
         // Without a valid certificate Docker does not report the node's role, and the saved role may be stale.
         steps.add("sudo ls " + swarmDirectory
-                + "/raft   # if this is missing or empty, the node is a worker: skip the other steps, and run docker swarm leave --force,"
-                + " followed by the command that docker swarm join-token worker prints on a manager");
+                + "/raft   # if this is missing or empty, the node is a worker: skip the other steps, and run sudo docker swarm leave --force,"
+                + " followed by the command that sudo docker swarm join-token worker prints on a manager");
         if (facts.agentWithLeader().isPresent()) {
             steps.addAll(rejoinSteps(facts, LEAVE_SWARM));
             return steps;
@@ -183,7 +183,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         if (!alone) {
             steps.add(
                     "sudo docker swarm join-token manager   # then on " + others
-                            + ": back up the swarm directory with cp -a, run docker swarm leave --force, and then run the printed join command");
+                            + ": back up the swarm directory with cp -a, run sudo docker swarm leave --force, and then run the printed join command");
         }
         return steps;
     }

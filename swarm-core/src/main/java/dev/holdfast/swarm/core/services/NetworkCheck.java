@@ -122,7 +122,7 @@ public final class NetworkCheck {
         }
         String hostname = snapshot.self().map(SwarmNode::name).orElse("this node");
         return CheckResult.ofOwnNode(
-                Kind.NETWORK, snapshot, true, "overlay network of " + hostname + ": accepts connections");
+                Kind.NETWORK, snapshot, true, "the overlay network of " + hostname + " accepts connections");
     }
 
     private static List<CheckResult> checkOtherGossipPorts(SwarmSnapshot snapshot, Set<String> reachableNodeIds) {
@@ -139,13 +139,13 @@ public final class NetworkCheck {
             if (isOtherReadyNode && node.hostAddress().isPresent()) {
                 // Swarm still lists a node as ready for a while after its host has been switched off.
                 String state = open
-                        ? ": accepts connections"
-                        : ": does not answer; the host or its Docker is down, or port 7946 is blocked";
+                        ? " accepts connections"
+                        : " does not answer; the host or its Docker is down, or port 7946 is blocked";
                 checks.add(
-                        CheckResult.ofNode(Kind.OVERLAY, node.id(), open, "overlay network of " + node.name() + state));
+                        CheckResult.ofNode(Kind.OVERLAY, node.id(), open, "the overlay network of " + node.name() + state));
             } else if (open && hostListedAsDown) {
                 // The daemon runs, but its heartbeats do not reach the leader.
-                String text = node.name()
+                String text = "node " + node.name()
                         + " is up, but the leader receives no heartbeats from it, and its old tasks may still get traffic."
                         + " If this persists, restart Docker on " + node.name();
                 checks.add(overlayFault(node.id(), text));

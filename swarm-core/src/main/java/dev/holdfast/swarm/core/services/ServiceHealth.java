@@ -155,7 +155,7 @@ public record ServiceHealth(
         if (!workload.includesEndedTasks()) {
             String skipped = "finished tasks and crash loops, because the task history is too large to read."
                     + " Holdfast therefore cannot restart a service that a forced recovery stops."
-                    + " Lower the limit with docker swarm update --task-history-limit 5, and restart the agent";
+                    + " Lower the limit with sudo docker swarm update --task-history-limit 5, and restart the agent";
             checks.add(CheckResult.notChecked(Kind.TASKS, skipped));
         }
         checks.addAll(pausedContainerResults(world));
@@ -167,7 +167,7 @@ public record ServiceHealth(
         List<CheckResult> checks = new ArrayList<>();
         for (TaskContainer task : world.containers()) {
             if (task.paused()) {
-                String text = "a task of %s is paused; to resume it, run docker unpause %.12s"
+                String text = "a task of %s is paused; to resume it, run sudo docker unpause %.12s"
                         .formatted(task.service(), task.containerId());
                 checks.add(CheckResult.ofService(Kind.CONTAINER, task.service(), false, text));
             }

@@ -136,7 +136,7 @@ public final class TaskCheck {
     }
 
     private CheckResult failure() {
-        String restart = ". To start it, run docker service update --force " + service.name();
+        String restart = ". To start it, run sudo docker service update --force " + service.name();
         String text = summary.describe(service.name());
         if (history.tasks().anyMatch(states::wasStoppedByHealing)) {
             text += ". The recovery stopped a task, and Swarm will not replace it" + restart;

@@ -935,7 +935,7 @@ class AddressPolicyTest {
             assertThat(a.assessment().explanation()).isEqualTo("Docker's firewall rules are missing for port 80");
             assertThat(findings())
                     .containsExactly("error: Docker's firewall rules are missing on host1."
-                            + " Details: port 80 of web on host1 accepts connections, but forwards none."
+                            + " Port 80 of web on host1 accepts connections, but forwards none."
                             + " | sudo systemctl restart docker   # on host1; this restarts its containers");
         }
 
@@ -1005,8 +1005,8 @@ class AddressPolicyTest {
             assertThat(findings())
                     .containsExactly(
                             "error: Connections to web fail on every host."
-                                    + " Details: port 80 of web on host1 does not answer; port 80 of web on host2 does not answer;"
-                                    + " port 80 of web on host3 does not answer. | sudo sysctl net.ipv4.ip_forward   # on each affected host; must be 1");
+                                    + " Port 80 of web on host1 does not answer. Port 80 of web on host2 does not answer."
+                                    + " Port 80 of web on host3 does not answer. | sudo sysctl net.ipv4.ip_forward   # on each affected host; must be 1");
 
             nodes.forEach(node -> node.openPorts = ALL_PORTS);
             runSeconds(PROPAGATION_SECONDS);
@@ -1045,8 +1045,8 @@ class AddressPolicyTest {
             assertThat(runSeconds(STEADY_STATE_SECONDS)).containsOnly(FIT);
             assertThat(findings())
                     .containsExactly(
-                            "note: web publishes a port on which it does not listen. Details: port 443 refuses connections, while another port answers."
-                                    + " | docker service update --publish-rm TARGET_PORT web   # if the port is not needed");
+                            "note: web publishes a port on which it does not listen. Port 443 refuses connections, while another port answers."
+                                    + " | sudo docker service update --publish-rm TARGET_PORT web   # if the port is not needed");
 
             nodes.forEach(node -> node.openPorts = NO_PORTS);
             runSeconds(DOWN_SECONDS);
@@ -1076,7 +1076,7 @@ class AddressPolicyTest {
                     .isEqualTo(
                             isFault
                                     ? List.of(
-                                            "error: Connections to web fail on host1. Details: port 80 of web on host1 fails many connections."
+                                            "error: Connections to web fail on host1. Port 80 of web on host1 fails many connections."
                                                     + " | sudo docker ps --all --filter name=web")
                                     : List.of());
         }
@@ -1089,7 +1089,7 @@ class AddressPolicyTest {
             assertThat(runSeconds(70)).containsExactly(OUTDONE, FIT, FIT);
             assertThat(findings())
                     .containsExactly(
-                            "error: Connections to web fail on host1. Details: port 80 of web on host1 fails many connections."
+                            "error: Connections to web fail on host1. Port 80 of web on host1 fails many connections."
                                     + " | sudo docker ps --all --filter name=web");
         }
 
@@ -1125,7 +1125,7 @@ class AddressPolicyTest {
             assertThat(findings())
                     .containsExactly(
                             "error: Overlay packets to or from host1 are being dropped."
-                                    + " Details: overlay packets between a and b are lost; overlay packets between a and c are lost. They use UDP port 4789."
+                                    + " Overlay packets between a and b are lost. Overlay packets between a and c are lost. They use UDP port 4789."
                                     + " | sudo holdfast doctor   # on host1; prints the firewall command that allows the traffic");
 
             a.overlay = OverlayOutcome.UNTESTED;

@@ -65,7 +65,7 @@ class PinsTest {
     void warnsButDoesNotPinInHealthySwarm() {
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.SERVICE_NOT_PINNED)).isEqualTo("""
-                db is not pinned to its data. After a reboot, crash or update, Swarm may start these services on a host without their data: db.
+                db is not pinned to its data. After a reboot, crash or update, Swarm may start db on a host that does not have its data.
                 sudo holdfast pin --all""");
     }
 
@@ -168,7 +168,7 @@ class PinsTest {
                 .contains(
                         "db is down until host3 is available",
                         "Do not run docker stack deploy",
-                        "docker service update --constraint-rm node.hostname==host3 --label-add holdfast.abandon=host3 db");
+                        "sudo docker service update --constraint-rm node.hostname==host3 --label-add holdfast.abandon=host3 db");
 
         // host3 returns and runs db, but its coming rejoin will stop the task again.
         swarm.managerOutsideRaft(3).runsOn("m3").poll();

@@ -690,7 +690,7 @@ class NodeReturnTest {
         assertThat(host.runSeconds(100).actionLog()).isEqualTo(HELD_AND_RELEASED);
         assertThat(findings(FindingCode.SERVICE_DEGRADED))
                 .flatMap(Finding::remedy)
-                .containsExactly("docker service update --force db");
+                .containsExactly("sudo docker service update --force db");
     }
 
     @ParameterizedTest
@@ -705,7 +705,7 @@ class NodeReturnTest {
 
         assertThat(findings(FindingCode.SERVICE_UNREACHABLE))
                 .flatMap(Finding::remedy)
-                .containsExactly("docker service update --force db");
+                .containsExactly("sudo docker service update --force db");
         assertThat(host.runSeconds(1).actionLog()).isEqualTo(actions);
     }
 

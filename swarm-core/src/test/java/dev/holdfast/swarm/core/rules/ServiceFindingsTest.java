@@ -79,7 +79,7 @@ class ServiceFindingsTest {
         assertThat(ServiceFindings.of(host.builder.runSeconds(0).world(), "m1"))
                 .flatMap(Finding::remedy)
                 .containsExactly(
-                        "docker service ps --no-trunc web",
+                        "sudo docker service ps --no-trunc web",
                         "sudo systemctl restart docker   # where it fails, if docker ps shows nothing with that port");
     }
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class TaskCheckTest {
     private static final String GIVEN_UP =
-            ". Swarm will not replace the task. To start it, run docker service update --force web";
+            ". Swarm will not replace the task. To start it, run sudo docker service update --force web";
 
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
