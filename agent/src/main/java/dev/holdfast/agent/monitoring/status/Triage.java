@@ -124,14 +124,17 @@ final class Triage {
         boolean hostReboots =
                 nodesOf(member -> planned.absent().contains(member.name()) && !member.maintenance()).stream()
                         .anyMatch(node -> !world.flatMap(World::nodeId).equals(Optional.of(node.id())));
+        boolean crashes = world.flatMap(ServiceHealth::of)
+                .filter(health -> health.keepsFailing(finding.subject()))
+                .isPresent();
+        boolean rebootExplains =
+                hostReboots && (!crashes || taskMap.services().stream().anyMatch(this::isDownForPlannedWork));
         boolean serves = finding.code() == FindingCode.SERVICE_DEGRADED
                 && service.filter(taskMap::isRunning).isPresent()
-                && world.flatMap(ServiceHealth::of)
-                        .filter(health -> health.keepsFailing(finding.subject()))
-                        .isEmpty();
+                && !crashes;
         boolean inessential =
                 service.filter(found -> !found.spec().isEssential()).isPresent();
-        boolean temporary = (hostReboots || (serves && nodesComeOrGo()))
+        boolean temporary = (rebootExplains || (serves && nodesComeOrGo()))
                 && service.filter(this::cannotStart).isEmpty();
         return inessential || temporary ? finding.asNote() : finding;
     }
@@ -176,6 +179,12 @@ final class Triage {
         boolean usesAwayNode =
                 others.removeAll(away.stream().map(TaskMap.Node::id).toList());
         return usesAwayNode && service.runningOn().containsAll(others);
+    }
+
+    /** Returns whether the service has no task left until the nodes return, so that its clients may crash. */
+    private boolean isDownForPlannedWork(TaskMap.Service service) {
+        return waitsForPlannedWork(service)
+                && away.stream().map(TaskMap.Node::id).toList().containsAll(service.runningOn());
     }
 
     private Optional<Finding> findDependents(TaskMap.Node node) {

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Compares the VRRP instances of all hosts for {@link ClusterFindings}. It finds virtual addresses with two MASTERs,
@@ -48,17 +49,25 @@ final class VrrpFindings {
     private final Presence presence;
     private final Instant now;
     private final long unreachableCount;
-    private final Map<Template, List<String>> addressesByProblem = new LinkedHashMap<>();
+    private final Map<Template, List<AddressGroup>> groupsByProblem = new LinkedHashMap<>();
 
     /** A finding without its addresses, with which its title ends. */
     private record Template(FindingCode code, String title, String detail, String remedy) {
-        Finding toFinding(List<String> addresses) {
+        Finding toFinding(List<AddressGroup> groups) {
+            List<String> addresses =
+                    groups.stream().flatMap(group -> group.addresses().stream()).toList();
+            Stream<String> instances = groups.stream()
+                    .flatMap(group -> group.members().stream())
+                    .map(member -> member.instance().name());
             return new Finding(
-                    code,
-                    addresses.getFirst(),
-                    Printable.shortLine(title + AddressGroup.summarize(addresses)),
-                    Printable.shortLine(detail),
-                    remedy);
+                            code,
+                            addresses.getFirst(),
+                            Printable.shortLine(title + AddressGroup.summarize(addresses)),
+                            Printable.shortLine(detail),
+                            remedy)
+                    .failingOn(Stream.concat(addresses.stream(), instances)
+                            .distinct()
+                            .toList());
         }
     }
 
@@ -85,14 +94,14 @@ final class VrrpFindings {
             checkWeights(group);
         }
         List<Finding> findings = new ArrayList<>();
-        addressesByProblem.forEach((template, addresses) -> findings.add(template.toFinding(addresses)));
+        groupsByProblem.forEach((template, groups) -> findings.add(template.toFinding(groups)));
         return findings;
     }
 
     private void add(FindingCode code, String title, AddressGroup group, String detail, String remedy) {
         Template template = new Template(code, title, detail, remedy);
-        if (addressesByProblem.size() < MAX_FINDINGS || addressesByProblem.containsKey(template)) {
-            addressesByProblem.computeIfAbsent(template, _ -> new ArrayList<>()).addAll(group.addresses());
+        if (groupsByProblem.size() < MAX_FINDINGS || groupsByProblem.containsKey(template)) {
+            groupsByProblem.computeIfAbsent(template, _ -> new ArrayList<>()).add(group);
         }
     }
 

@@ -142,6 +142,22 @@ class ProblemTrackerTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"a, b", "b, a"})
+    void eachHostExportsItsOwnShareOfACommonFault(String self, String other) {
+        Finding hook = finding(FindingCode.HOOK_FAILED, "VI_1");
+        List<ClusterReport.Agent> agents = List.of(
+                ClusterReport.Agent.local(Optional.of(hostReport(self, hook))),
+                ClusterReport.Agent.responding(Optional.empty(), hostReport(other, hook), 0));
+        tracker.update(ClusterReport.of(agents, now.wall()), now.plus(Duration.ofSeconds(5)));
+        Timestamp later = now.plus(Duration.ofMinutes(3));
+
+        assertThat(tracker.update(ClusterReport.of(agents, later.wall()), later).forMetrics())
+                .extracting(Finding::key)
+                .contains("hook-failed/VI_1@" + self)
+                .doesNotContain("hook-failed/VI_1@" + other);
+    }
+
+    @ParameterizedTest
     @CsvSource({"SERVICE_STARTING, web, true", "SERVICE_STARTING, other, false", "CHECK_PENDING, swarm, false"})
     void keepsAServiceProblemOnlyWhileThatServiceStarts(FindingCode code, String subject, boolean staysOpen) {
         run(60, CRASH);
@@ -162,10 +178,14 @@ class ProblemTrackerTest {
         return new Finding(code, subject, subject + " fails", List.of());
     }
 
-    private ClusterReport reportWith(Finding... findings) {
-        HostReport report = Reports.read(
-                Reports.withHostDefaults(JsonCodec.toTree(Map.of("node", "a", "problems", List.of(findings)))),
+    private static HostReport hostReport(String node, Finding... findings) {
+        return Reports.read(
+                Reports.withHostDefaults(JsonCodec.toTree(Map.of("node", node, "problems", List.of(findings)))),
                 HostReport.class);
+    }
+
+    private ClusterReport reportWith(Finding... findings) {
+        HostReport report = hostReport("a", findings);
         return ClusterReport.of(List.of(ClusterReport.Agent.local(Optional.of(report))), now.wall());
     }
 

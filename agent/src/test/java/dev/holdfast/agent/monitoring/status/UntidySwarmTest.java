@@ -180,6 +180,27 @@ class UntidySwarmTest {
         assertThat(causes()).containsExactly("error service-degraded/bad-image", "note node-not-removed/old");
     }
 
+    @Test
+    void rebootExcusesACrashLoopOnlyIfItTakesAServiceDown() {
+        deploy("crashing", 1, false, false);
+        run(60);
+        rebooting.add("h3");
+        manager("n3", "h3", NodeState.DOWN);
+        for (int attempt = 0; attempt < 3; attempt++) {
+            task("crashing", "n1", SHUTDOWN, FAILED);
+        }
+        task("crashing", "n1", READY, READY);
+        run(35);
+
+        assertThat(causes()).containsExactly("error service-degraded/crashing");
+
+        deploy("db", 1, false, false, "node.hostname==h3");
+        task("db", "", RUNNING, PENDING);
+        run(35);
+
+        assertThat(causes()).contains("note service-degraded/crashing").noneMatch(cause -> cause.startsWith("error"));
+    }
+
     /** Docker stops each task after 90 s and lists it as complete. It keeps only the last five tasks. */
     @Test
     void healthCheckThatNeverPassesIsAnErrorAfterTenMinutes() {

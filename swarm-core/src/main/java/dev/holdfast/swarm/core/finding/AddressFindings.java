@@ -174,7 +174,8 @@ public final class AddressFindings {
                             name + " cannot claim VIP " + address,
                             "Its holdfast.address label is inherited from its image, so Holdfast ignores the label.",
                             List.of(
-                                    "Rebuild the image without the label. If the container should have the VIP, set the label on the container instead.")));
+                                    "Rebuild the image without the label. If the container should have the VIP, set the label on the container instead."))
+                            .failingOn(List.of(address)));
         }
         return Stream.concat(
                 checkLabel(name, container.label(), allowed),
@@ -245,7 +246,8 @@ public final class AddressFindings {
                             name + " has its holdfast.address label under deploy.labels",
                             "Holdfast reads the label only from containers, so the service has no VIP.",
                             List.of(
-                                    "Move the label to labels, at the same level as image, and redeploy. With docker service create, use --container-label.")));
+                                    "Move the label to labels, at the same level as image, and redeploy. With docker service create, use --container-label."))
+                            .failingOn(List.copyOf(Claimant.parseAddresses(service.labels().get(Claimant.LABEL)))));
         }
         List<String> ingressPortRemedies = service.ports().stream()
                 .filter(SwarmService.PublishedPort::ingress)

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
  * @param host the host that reported the problem; empty if the problem only shows when hosts are compared
  * @param remote whether the texts were received from another host
  * @param outage whether the subject is a service that serves nobody, which is worse than its other faults
- * @param failsOn the hosts or services, apart from the subject, whose failure would explain this finding
+ * @param failsOn the hosts, services, VIPs or VRRP instances, apart from the subject, that are involved. {@link
+ *     RootCauses} matches causes and effects by them
  * @param effects the findings that this problem causes; see {@link RootCauses}
  */
 public record Finding(

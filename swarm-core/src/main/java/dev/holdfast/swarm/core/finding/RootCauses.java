@@ -67,6 +67,8 @@ public final class RootCauses {
         WHOLE_SWARM_OR_HOST,
         /** The subject of the cause is the subject of the effect, or is listed in its {@code failsOn}. */
         SAME_SUBJECT,
+        /** The cause lists the subject of the effect in its own {@code failsOn}. */
+        LISTED_BY_CAUSE,
         /** The same host reported both findings. */
         SAME_HOST
     }
@@ -97,6 +99,7 @@ public final class RootCauses {
                                     || !effect.failsOn().isEmpty());
                 case SAME_SUBJECT ->
                     cause.subject().equals(effect.subject()) || effect.failsOn().contains(cause.subject());
+                case LISTED_BY_CAUSE -> cause.failsOn().contains(effect.subject());
                 case SAME_HOST -> cause.host().equals(effect.host());
             };
         }
@@ -163,7 +166,8 @@ public final class RootCauses {
             new Link(Set.of(FORCED_EXTERNALLY), Match.ALWAYS, NO_FAULT_TOLERANCE),
             // Services.
             new Link(Set.of(FIREWALL_DROPS, LARGE_PACKETS_LOST), Match.ALWAYS, OVERLAY_PACKETS_LOST),
-            new Link(Set.of(SUBNET_OVERLAP), Match.ALWAYS, SERVICE_UNREACHABLE, OVERLAY_BROKEN, PORTS_UNREACHABLE),
+            new Link(Set.of(SUBNET_OVERLAP), Match.LISTED_BY_CAUSE, SERVICE_UNREACHABLE),
+            new Link(Set.of(SUBNET_OVERLAP), Match.ALWAYS, PORTS_UNREACHABLE),
             new Link(
                     Set.of(DOCKER_RULES_MISSING, OVERLAY_PACKETS_LOST, OVERLAY_BROKEN),
                     Match.SAME_SUBJECT,
@@ -174,10 +178,16 @@ public final class RootCauses {
             new Link(Set.of(SERVICE_DEGRADED), Match.SAME_SUBJECT, SERVICE_UNREACHABLE),
             // Addresses.
             new Link(Set.of(SERVICE_DEGRADED, SERVICE_UNREACHABLE), Match.SAME_SUBJECT, PORTS_UNREACHABLE),
-            new Link(Set.of(VIP_NOT_SERVED), Match.ALWAYS, VIP_LABEL_MISPLACED),
+            new Link(Set.of(VIP_NOT_SERVED), Match.SAME_SUBJECT, VIP_LABEL_MISPLACED),
             new Link(
-                    Set.of(TWO_MASTERS), Match.ALWAYS, VIP_CONFLICT, ADVERTISEMENTS_REJECTED, ADVERTISEMENTS_REWRITTEN),
-            new Link(Set.of(HOST_UNREACHABLE, HOST_NOT_JOINED, INSTANCE_FAULT), Match.ALWAYS, NO_FAILOVER_TARGET));
+                    Set.of(TWO_MASTERS),
+                    Match.LISTED_BY_CAUSE,
+                    VIP_CONFLICT,
+                    ADVERTISEMENTS_REJECTED,
+                    ADVERTISEMENTS_REWRITTEN),
+            // It is not known which VIPs a host without a report could hold.
+            new Link(Set.of(HOST_UNREACHABLE, HOST_NOT_JOINED), Match.ALWAYS, NO_FAILOVER_TARGET),
+            new Link(Set.of(INSTANCE_FAULT), Match.SAME_SUBJECT, NO_FAILOVER_TARGET));
 
     /** The effects that the remedy of their cause does not cure. They stay visible, and keep their own remedy. */
     private static final Set<FindingCode> OBSTACLES = Set.of(

@@ -31,8 +31,15 @@ public final class SubnetOverlap {
                 world.successfulResult(new Query.ListOverlayNetworks()).orElse(List.of());
         List<Subnet> local = world.result(new Query.ListLocalSubnets()).orElse(List.of());
         List<SwarmService> services = world.workload().map(Workload::services).orElse(List.of());
-        boolean portsFail = health.faults().stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.FORWARDING);
-        return check(networks, local, services, portsFail);
+        List<String> withoutReplies = health.faults().stream()
+                .filter(fault -> fault.kind() == CheckResult.Kind.FORWARDING)
+                .flatMap(fault -> fault.service().stream())
+                .distinct()
+                .toList();
+        // An overlap misroutes replies. It does not explain a port that refuses connections.
+        return check(networks, local, services, !withoutReplies.isEmpty()).stream()
+                .map(finding -> finding.failingOn(withoutReplies))
+                .toList();
     }
 
     /**

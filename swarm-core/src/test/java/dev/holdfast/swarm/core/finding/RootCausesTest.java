@@ -82,6 +82,31 @@ class RootCausesTest {
                         List.of("node-down/m1", "node-on-hold/m1"));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "SUBNET_OVERLAP, SERVICE_UNREACHABLE",
+        "TWO_MASTERS, VIP_CONFLICT",
+        "TWO_MASTERS, ADVERTISEMENTS_REJECTED",
+        "TWO_MASTERS, ADVERTISEMENTS_REWRITTEN"
+    })
+    void causeExplainsOnlyTheSubjectsThatItLists(FindingCode cause, FindingCode effect) {
+        Finding root = finding(cause, "root").failingOn(List.of("related"));
+
+        assertThat(RootCauses.group(List.of(root, finding(effect, "related")))).hasSize(1);
+        assertThat(RootCauses.group(List.of(root, finding(effect, "other")))).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"VIP_NOT_SERVED, VIP_LABEL_MISPLACED", "INSTANCE_FAULT, NO_FAILOVER_TARGET"})
+    void causeExplainsOnlyFindingsAboutTheSameVip(FindingCode cause, FindingCode effect) {
+        Finding dependent = finding(effect, "dependent").failingOn(List.of("related"));
+
+        assertThat(RootCauses.group(List.of(finding(cause, "related"), dependent)))
+                .hasSize(1);
+        assertThat(RootCauses.group(List.of(finding(cause, "other"), dependent)))
+                .hasSize(2);
+    }
+
     @Test
     void listsFailingServicesAfterOtherErrors() {
         List<Finding> grouped =
@@ -114,7 +139,7 @@ class RootCausesTest {
                                 reportedBy("b", NO_FAULT_TOLERANCE, "swarm", "c"),
                                 reportedBy("c", INSTANCE_FAULT, "VI"),
                                 reportedBy("c", DOCKER_DOWN, "c"),
-                                finding(NO_FAILOVER_TARGET, "vip")),
+                                finding(NO_FAILOVER_TARGET, "vip").failingOn(List.of("VI"))),
                         List.of(new Root("docker-down/c", /* effects= */ 5))),
                 Arguments.of(
                         "the Swarm has no leader",
