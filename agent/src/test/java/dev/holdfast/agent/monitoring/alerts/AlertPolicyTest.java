@@ -200,6 +200,16 @@ class AlertPolicyTest {
     }
 
     @Test
+    void keepsTwoLeadersOpenAfterARestartWhileTheOtherHalfIsSilent() {
+        cluster.run(ENOUGH_FOR_ANY_ALERT, problemOn("c", FindingCode.TWO_LEADERS, "swarm"));
+        cluster.run(10, poweredOff("a", "b", "c"));
+        cluster.run(400, poweredOff("c"));
+
+        assertThat(cluster.messages()).noneMatch(message -> message.title().startsWith("Resolved"));
+        assertThat(cluster.recover().getLast().text()).doesNotContain("Still open");
+    }
+
+    @Test
     void doesNotRepeatWarningAfterHostLoss() {
         cluster.run(200, UNPINNED_DATA_WARNING);
         cluster.run(40, poweredOff("a"), UNPINNED_DATA_WARNING);

@@ -137,6 +137,11 @@ public final class ScriptedCluster {
         return Clock.fixed(now.wall(), ZoneOffset.UTC);
     }
 
+    /** Steps the wall clock of all hosts, as NTP does. */
+    void stepClocks(Duration step) {
+        now = new Timestamp(now.nanos(), now.wall().plus(step));
+    }
+
     public void setStrayAdverts(boolean on) {
         strayAdverts = on;
     }

@@ -63,6 +63,7 @@ public final class ScriptedSwarm {
     private Node leader;
     private Timestamp leaderSince;
     private long version = 1;
+    private boolean listsServices = true;
     private final Map<Action, String> errors = new HashMap<>();
     private Optional<String> restartObstacle = Optional.empty();
 
@@ -379,6 +380,10 @@ public final class ScriptedSwarm {
         return Optional.ofNullable(errors.get(action));
     }
 
+    void setListsServices(boolean on) {
+        listsServices = on;
+    }
+
     void setRestartObstacle(Optional<String> obstacle) {
         restartObstacle = obstacle;
     }
@@ -470,6 +475,7 @@ public final class ScriptedSwarm {
                 switch (query) {
                     case Query.PollDocker _ ->
                         state.map(known -> poll(self, known)).orElse(null);
+                    case Query.ListServices _ when hasLeader && !listsServices -> new ApiReply.Refused<>(500, "failed");
                     case Query.ListServices _
                     when hasLeader ->
                         new ApiReply.Ok<>(new Workload(

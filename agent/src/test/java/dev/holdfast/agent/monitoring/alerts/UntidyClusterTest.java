@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.swarm.core.plan.Action;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the notifications and the history of a cluster that has leftovers, or whose incidents do not end cleanly. */
 class UntidyClusterTest {
@@ -38,6 +41,42 @@ class UntidyClusterTest {
         assertThat(cluster.messages()).hasSize(3);
         assertThat(lastMessage().title()).isEqualTo("Resolved: cube03 is reachable again");
         assertThat(lastMessage().text()).contains("\nStill open: old ");
+    }
+
+    @Test
+    void keepsAServiceAlertOpenWhileAnotherHostReturns() {
+        ScriptedSwarm.Service web = cluster.swarm().deploy("web", "cube01");
+        web.setLacksReplica(true);
+        cluster.run(600);
+        cube03.shutDown();
+        cluster.run(60);
+        cube03.boot();
+        cluster.run(800);
+        assertThat(titles()).containsExactly("web is degraded");
+
+        web.setLacksReplica(false);
+        cluster.run(90);
+        assertThat(titles()).containsExactly("web is degraded", "Resolved: web is degraded");
+    }
+
+    @Test
+    void keepsTheWarningAboutPinsOpenWhenAnotherServiceNeedsOne() {
+        cluster.swarm().deploy("db", "cube01").withData();
+        cluster.run(200);
+        cluster.swarm().deploy("queue", "cube02").withData();
+        cluster.run(300);
+
+        assertThat(titles()).containsExactly("db is not pinned to its data");
+    }
+
+    @Test
+    void keepsAServiceAlertOpenWhileDockerFailsToListTheServices() {
+        cluster.swarm().deploy("old", "cube02").setCrashing(true);
+        cluster.run(300);
+        cluster.swarm().setListsServices(false);
+        cluster.run(300);
+
+        assertThat(titles()).containsExactly("old is not running", "Docker fails to list the services");
     }
 
     @Test
@@ -113,6 +152,37 @@ class UntidyClusterTest {
                 .containsExactly("All hosts restarted after an unclean shutdown");
     }
 
+    /** Hosts without a hardware clock boot with the time at which they lost power. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 10})
+    void reportsAPowerFailureAlthoughNtpStepsTheClocks(int secondsUntilStep) {
+        cluster.hosts().forEach(Host::losePower);
+        cluster.run(30);
+        cluster.hosts().forEach(Host::boot);
+        cluster.run(secondsUntilStep);
+        cluster.stepClocks(Duration.ofHours(3));
+        cluster.run(200);
+
+        assertThat(titles()).containsExactly("All hosts restarted after an unclean shutdown");
+    }
+
+    @Test
+    void blamesNoRecoveryForAPowerFailureOfAllHosts() {
+        cluster.swarm().deploy("db", "cube01").withData().tiedTo("cube01");
+        cluster.run(30);
+        cluster.hosts().forEach(Host::losePower);
+        cluster.run(180);
+        for (Host host : List.of(cube03, cube02, cube01)) {
+            host.boot();
+            cluster.run(30);
+        }
+        cluster.run(200);
+
+        assertThat(cluster.log() + history() + cluster.transcript())
+                .contains("unclean shutdown")
+                .doesNotContainPattern("(?i)\\b(heal|healed|recovered|(after|since|by) (a|the) (forced )?recovery)\\b");
+    }
+
     @Test
     void doesNotMistakeSuccessivePowerFailuresForOne() {
         for (Host host : cluster.hosts()) {
@@ -176,6 +246,10 @@ class UntidyClusterTest {
 
     private List<String> history() {
         return cube03.events().stream().map(Event::text).toList();
+    }
+
+    private List<String> titles() {
+        return cluster.messages().stream().map(AlertMessage::title).toList();
     }
 
     private AlertMessage lastMessage() {

@@ -101,6 +101,21 @@ class ProblemTrackerTest {
                 .isEmpty();
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"TWO_LEADERS", "TWO_MASTERS"})
+    void keepsAResumedConflictWhileAHostIsSilent(FindingCode code) {
+        tracker.resume(List.of(finding(code, "x")), now);
+        List<ClusterReport.Agent> agents = List.of(
+                reportWith().agents().getFirst(),
+                ClusterReport.Agent.unreachable(Optional.of("10.0.0.2"), Optional.of("b"), "no answer"));
+        now = now.plus(Duration.ofSeconds(5));
+
+        assertThat(tracker.update(ClusterReport.of(agents, now.wall()), now).firing())
+                .extracting(Problem::key)
+                .contains(Problem.key(code, "x"));
+        assertThat(run(35).firing()).isEmpty();
+    }
+
     @Test
     void keepsDockerDownWhileARepairHidesIt() {
         Finding dockerDown = finding(FindingCode.DOCKER_DOWN, "a");

@@ -90,6 +90,16 @@ class UntidySwarmTest {
     }
 
     @Test
+    void nodeThatAServiceIsPinnedToIsNoLeftover() {
+        worker("w1", NodeState.DOWN, Availability.ACTIVE);
+        deploy("db", 1, false, false, "node.hostname==w1");
+        task("db", "", RUNNING, PENDING);
+        run(60);
+
+        assertThat(causes()).containsExactly("error node-down/w1 service-degraded/db");
+    }
+
+    @Test
     void memberIsNeverALeftover() {
         put("n3", "h3", NodeState.DOWN, Availability.DRAIN, true, Map.of());
 
@@ -230,10 +240,10 @@ class UntidySwarmTest {
     void cronJobWithAVolumeIsAWarningBeforeAndAfterItMoves() {
         deploy("dump", 1, true, true);
         task("dump", "n1", SHUTDOWN, COMPLETE);
-        assertThat(causes()).containsExactly("warning service-not-pinned/dump");
+        assertThat(causes()).containsExactly("warning service-not-pinned/swarm");
 
         task("dump", "n2", SHUTDOWN, COMPLETE);
-        assertThat(causes()).containsExactly("warning service-not-pinned/dump", "note data-left-behind/dump");
+        assertThat(causes()).containsExactly("warning service-not-pinned/swarm", "note data-left-behind/dump");
     }
 
     @Test
