@@ -214,7 +214,8 @@ final class AlertPolicy {
         List<Alert> gone = Stream.concat(history.open().stream(), missed)
                 .filter(alert -> problems.find(alert.id())
                         .map(problem -> problem.goneSince().isPresent())
-                        .orElseGet(() -> problems.canMeasure(alert.toFinding())))
+                        .orElseGet(() -> problems.canMeasure(alert.toFinding())
+                                && (goneSince.containsKey(alert.id()) || !problems.mayBeHidden(alert.toFinding()))))
                 .filter(alert -> !hasOwnView(alert.sender(), presence))
                 .toList();
         track(goneSince, gone.stream().map(Alert::id).toList(), now);

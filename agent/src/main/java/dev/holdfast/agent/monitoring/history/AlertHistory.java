@@ -98,9 +98,8 @@ public record AlertHistory(
             } else if (item.failover().isPositive()) {
                 String addresses = event.description().subject();
                 int id = DeliveryReceipt.id(event.key() + "/" + item.source().logicalTime());
-                failovers.put(
-                        addresses,
-                        new Failover(id, addresses, event.host(), item.failover(), Duration.ofMillis(now - time)));
+                Duration age = item.source().event().age().plusMillis(now - timeline.correctedTimeOf(item.source()));
+                failovers.put(addresses, new Failover(id, addresses, event.host(), item.failover(), age));
             }
         }
         failovers.values().removeIf(failover -> announced.contains(failover.id()));

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.ToLongFunction;
 
 /**
  * Detects from the event log that all hosts were down at the same time, typically in a power failure. No agent was left
@@ -25,11 +26,16 @@ final class ClusterRestart {
     /**
      * Returns the event to record, or empty if there was no such restart or it has already been recorded.
      *
+     * @param correctedTime the logical time of an entry, corrected for later clock steps
      * @param uncleanStarts by host, the latest start of an agent whose previous run recorded no stop
      * @param now the current time on the logical clock
      */
     static Optional<LocalEvent> detect(
-            List<LogEntry> entries, Map<String, LogEntry> uncleanStarts, Presence presence, long now) {
+            List<LogEntry> entries,
+            ToLongFunction<LogEntry> correctedTime,
+            Map<String, LogEntry> uncleanStarts,
+            Presence presence,
+            long now) {
         List<String> hosts = presence.reports().map(HostReport::node).sorted().toList();
         if (hosts.isEmpty() || presence.isMinority() || !uncleanStarts.keySet().containsAll(hosts)) {
             return Optional.empty();
@@ -42,7 +48,7 @@ final class ClusterRestart {
         boolean booted = starts.stream().allMatch(start -> start.event().phase() == LocalEvent.Phase.BOOT);
         boolean together = booted || times.getMax() - times.getMin() < START_WINDOW.toMillis();
         boolean everyHost = !presence.lacksReports();
-        long age = now - times.getMax();
+        long age = now - starts.stream().mapToLong(correctedTime).max().orElseThrow();
         if (!together || age > MAX_AGE.toMillis() || (!everyHost && age < START_WINDOW.toMillis())) {
             return Optional.empty();
         }

@@ -132,14 +132,23 @@ final class Timeline {
 
     /** Returns the event for a restart of all hosts that has not been recorded yet. */
     Optional<LocalEvent> findClusterRestart(Presence presence, long now) {
-        return ClusterRestart.detect(entries, uncleanStarts, presence, now);
+        return ClusterRestart.detect(entries, this::correctedTimeOf, uncleanStarts, presence, now);
     }
 
-    /** Returns the items that were written after the given time on the logical clock of the event log. */
+    /** Returns the items whose {@link #correctedTimeOf corrected time} is after the given logical time. */
     List<Item> itemsAfter(long logicalTime) {
         return items.stream()
-                .filter(item -> item.source().logicalTime() > logicalTime)
+                .filter(item -> correctedTimeOf(item.source()) > logicalTime)
                 .toList();
+    }
+
+    /**
+     * Returns the logical time from which the age of an entry is counted. The logical clock follows a forward step of
+     * the wall clock, which must not make the entries from just before the step look old.
+     */
+    long correctedTimeOf(LogEntry entry) {
+        return Math.max(
+                entry.logicalTime(), wallTimeOf(entry).plus(entry.event().age()).toEpochMilli());
     }
 
     /** Returns the keys of the open problems that the running agent of a host has reported. */

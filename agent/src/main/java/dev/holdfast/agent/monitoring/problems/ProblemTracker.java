@@ -118,8 +118,8 @@ public final class ProblemTracker {
         for (Finding cause : report.problems()) {
             // Of several findings for one problem, the visible one speaks for it.
             Stream.concat(cause.withVisibleEffects(), cause.effects().stream())
-                    // A problem that has become a note ends, unless planned work may be the only reason for that.
-                    .filter(finding -> finding.isProblem() || presence.hasPlannedWork())
+                    // A problem that has become a note ends, unless it is a note only for now.
+                    .filter(finding -> finding.isProblem() || finding.temporary())
                     .flatMap(finding -> observe(finding, cause, presence, now))
                     .forEach(problem -> reported.putIfAbsent(problem.id(), problem));
         }
@@ -191,7 +191,7 @@ public final class ProblemTracker {
                 .map(Problem::since)
                 .orElse(now);
         Timestamp began = Timestamp.earlier(since, lostAt.orElse(now));
-        // A problem that fires stays what it was while planned work makes a note of it.
+        // A problem that fires stays what it was while it is a temporary note.
         if (stage == Stage.FIRING && !finding.isProblem()) {
             return before.orElseThrow().absent(Optional.empty());
         }
@@ -276,13 +276,25 @@ public final class ProblemTracker {
      */
     private boolean mayBeHidden(Problem problem, ClusterReport report) {
         Finding finding = problem.finding();
-        boolean dependsOnAllHosts = finding.isError()
-                ? finding.code() == FindingCode.TWO_MASTERS || finding.code() == FindingCode.TWO_LEADERS
-                : finding.code().scope() != FindingCode.Scope.HOST;
-        Set<String> sources = answeringHosts.getOrDefault(problem.id(), Set.of());
-        return dependsOnAllHosts
-                && problem.goneSince().isEmpty()
-                && sources.stream().anyMatch(host -> isSilent(host, report));
+        if (problem.goneSince().isPresent()) {
+            return false;
+        }
+        Set<String> sources = answeringHosts.get(problem.id());
+        if (sources == null) {
+            return mayBeHiddenByAnyHost(finding, report);
+        }
+        boolean dependsOnAllHosts =
+                finding.isError() ? isConflict(finding) : finding.code().scope() != FindingCode.Scope.HOST;
+        return dependsOnAllHosts && sources.stream().anyMatch(host -> isSilent(host, report));
+    }
+
+    /** The same for a problem that this run has never seen, so that any silent host may be the other party. */
+    static boolean mayBeHiddenByAnyHost(Finding finding, ClusterReport report) {
+        return isConflict(finding) && report.presence().lacksReports();
+    }
+
+    private static boolean isConflict(Finding finding) {
+        return finding.code() == FindingCode.TWO_MASTERS || finding.code() == FindingCode.TWO_LEADERS;
     }
 
     /** Returns whether the report would contain the finding if it were still true. */
@@ -292,7 +304,8 @@ public final class ProblemTracker {
         boolean reporterAnswers =
                 finding.host().filter(host -> isSilent(host, report)).isEmpty();
         // A recovery stops all tasks, and hides the findings that this causes.
-        boolean swarmIsKnown = !report.isLeaderless() && !report.has(FindingCode.RECOVERY_IN_PROGRESS);
+        boolean swarmIsKnown =
+                !report.isLeaderless() && !report.lacksServiceList() && !report.has(FindingCode.RECOVERY_IN_PROGRESS);
         // Every manager has the lists of nodes and tasks.
         boolean listsAreKnown = swarmIsKnown && (reporterAnswers || presence.hasLeader());
         boolean isStarting = has(FindingCode.SERVICE_STARTING, subject, report);

@@ -49,6 +49,11 @@ public record Problems(ClusterReport report, List<Problem> all, List<Transition>
         return ProblemTracker.canMeasure(finding, report);
     }
 
+    /** Returns whether a silent host may be the only reason why the report lacks a finding that is not tracked. */
+    public boolean mayBeHidden(Finding finding) {
+        return ProblemTracker.mayBeHiddenByAnyHost(finding, report);
+    }
+
     /** Returns the state as if there were no problem with that code. */
     public Problems without(FindingCode code) {
         return new Problems(

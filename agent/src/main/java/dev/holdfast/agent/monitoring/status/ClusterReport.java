@@ -325,14 +325,18 @@ public record ClusterReport(
     /** Returns whether all hosts and services were checked, so that no problem can be hidden. */
     @JsonProperty
     public boolean measured() {
-        return !presence().lacksReports() && !presence().hasBrokenLink() && areServicesKnown();
-    }
-
-    public boolean areServicesKnown() {
-        return !isLeaderless()
+        return !presence().lacksReports()
+                && !presence().hasBrokenLink()
+                && !isLeaderless()
                 && !has(FindingCode.SERVICE_STARTING)
                 && !has(FindingCode.CHECK_PENDING)
                 && !has(FindingCode.RECOVERY_IN_PROGRESS);
+    }
+
+    /** Returns whether no manager has a current list of the services, although there is a leader. */
+    public boolean lacksServiceList() {
+        return presence().hasLeader()
+                && serviceList.filter(ServiceList::current).isEmpty();
     }
 
     /** Returns whether there is a Swarm, and no host can list its nodes and services now. */

@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.PinCandidate;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.services.TaskCheck;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.util.Comparator;
@@ -156,7 +157,8 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
     private static List<Service> listCurrent(World world, List<Finding> problems) {
         Workload workload = world.workload().orElseThrow();
         TaskMap taskMap = world.persistentState().taskMap();
-        Set<String> readyNodes = world.docker().snapshot().orElseThrow().readyNodeIds();
+        var runningOf = SwarmTask.byService(
+                TaskCheck.runningTasks(world.docker().snapshot().orElseThrow(), workload));
         Set<String> faulty = problems.stream()
                 .flatMap(Finding::flatten)
                 .filter(finding -> finding.isProblem() && finding.code().isServiceFault())
@@ -164,17 +166,15 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
                 .collect(Collectors.toSet());
         var tasksOf = SwarmTask.byService(workload.tasks());
         return workload.services().stream()
-                .map(spec -> describe(spec, tasksOf.apply(spec), readyNodes, faulty.contains(spec.name()), taskMap))
+                .map(spec -> describe(
+                        spec, tasksOf.apply(spec), runningOf.apply(spec), faulty.contains(spec.name()), taskMap))
                 .toList();
     }
 
     private static Service describe(
-            SwarmService spec, List<SwarmTask> tasks, Set<String> readyNodes, boolean faulty, TaskMap taskMap) {
-        // Swarm keeps listing a task as running after its node has gone down.
-        List<String> runningOn = tasks.stream()
-                .filter(task -> task.isRunning() && task.isOnAnyOf(readyNodes))
-                .flatMap(task -> task.nodeId().stream())
-                .toList();
+            SwarmService spec, List<SwarmTask> tasks, List<SwarmTask> running, boolean faulty, TaskMap taskMap) {
+        List<String> runningOn =
+                running.stream().flatMap(task -> task.nodeId().stream()).toList();
         Optional<Integer> desired = switch (spec.mode()) {
             case SwarmService.Mode.Replicated(int replicas) -> Optional.of(replicas);
             case SwarmService.Mode.Global _ ->

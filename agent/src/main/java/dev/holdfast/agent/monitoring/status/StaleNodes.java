@@ -17,7 +17,8 @@ import java.util.stream.Stream;
  * gone (moby/moby#24088). This only affects reporting: a leftover manager still counts toward the quorum.
  *
  * <p>A node that is down is a leftover if its host has rejoined as a new node. It is also one if its host is not a
- * member of the Holdfast cluster, and the user has forgotten or drained it, or this agent has never seen it ready.
+ * member of the Holdfast cluster, and the user has forgotten or drained it, or this agent has never seen it ready and
+ * no service is pinned to it.
  */
 public record StaleNodes(World world, List<Member> members) {
 
@@ -90,7 +91,13 @@ public record StaleNodes(World world, List<Member> members) {
             return entries.stream().noneMatch(Member::isMember);
         }
         // A drain by Holdfast does not show in drainedSince.
-        return node.drainedSince().isPresent() || downSince.equals(node.firstListedAt());
+        return node.drainedSince().isPresent() || (downSince.equals(node.firstListedAt()) && !isNeeded(node));
+    }
+
+    /** Returns whether some service may run on this node only. */
+    private boolean isNeeded(TaskMap.Node node) {
+        return world.persistentState().taskMap().services().stream()
+                .anyMatch(service -> nodes().allMatch(other -> service.isAllowedOn(other.id()) == other.equals(node)));
     }
 
     /** The Swarm may know a member under another name. However, a new host may also reuse an old one's address. */

@@ -117,7 +117,7 @@ final class Triage {
         Optional<TaskMap.Service> service = taskMap.findService(finding.subject());
         if (finding.code() != FindingCode.SERVICE_UNREACHABLE
                 && service.filter(this::waitsForPlannedWork).isPresent()) {
-            return finding.asNote().withRemedy(List.of());
+            return finding.asTemporaryNote().withRemedy(List.of());
         }
         // While a host reboots, services on other hosts may fail too, because they need one that waits for it.
         // After a restart, this host is itself listed as absent until it has heard a peer.
@@ -136,7 +136,10 @@ final class Triage {
                 service.filter(found -> !found.spec().isEssential()).isPresent();
         boolean temporary = (rebootExplains || (serves && nodesComeOrGo()))
                 && service.filter(this::cannotStart).isEmpty();
-        return inessential || temporary ? finding.asNote() : finding;
+        if (inessential) {
+            return finding.asNote();
+        }
+        return temporary ? finding.asTemporaryNote() : finding;
     }
 
     /** A bad image or an impossible constraint has nothing to do with hosts that come and go. */

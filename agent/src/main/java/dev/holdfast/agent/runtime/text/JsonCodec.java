@@ -172,6 +172,7 @@ public final class JsonCodec {
             Optional<String> host,
             boolean remote,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean outage,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean temporary,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> failsOn,
             List<Finding> effects,
             List<String> folded) {
@@ -188,6 +189,7 @@ public final class JsonCodec {
                     finding.host(),
                     finding.remote(),
                     finding.outage(),
+                    finding.temporary(),
                     finding.failsOn(),
                     finding.effects(),
                     finding.effects().stream()
@@ -208,6 +210,7 @@ public final class JsonCodec {
                     host,
                     remote,
                     outage,
+                    temporary,
                     failsOn,
                     effects);
             return severity.equals(FindingCode.Severity.NOTE.label()) ? finding.asNote() : finding;

@@ -172,9 +172,4 @@ public final class TextFormat {
         }
         return time.format(DateTimeFormatter.ofPattern("zzz", Locale.US));
     }
-
-    /** Formats an instant in ISO 8601 with whole seconds. */
-    public static String utc(Instant instant) {
-        return instant.truncatedTo(ChronoUnit.SECONDS).toString();
-    }
 }

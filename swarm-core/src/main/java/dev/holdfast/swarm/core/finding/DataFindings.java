@@ -203,10 +203,9 @@ public final class DataFindings {
         if (services.isEmpty()) {
             return Optional.empty();
         }
-        // The subject changes with the list, so that a further service gets a message of its own.
-        String subject = services.size() == 1 ? services.getFirst().name() : services.size() + " services";
-        String title =
-                subject + (services.size() == 1 ? " is not pinned to its data" : " are not pinned to their data");
+        String title = services.size() == 1
+                ? services.getFirst().name() + " is not pinned to its data"
+                : services.size() + " services are not pinned to their data";
         String detail = "After a reboot, crash or update, Swarm may start " + names(services.stream())
                 + " on a host that does not have " + (services.size() == 1 ? "its" : "their") + " data.";
         String unpinnable = names(risks.stream()
@@ -229,7 +228,8 @@ public final class DataFindings {
                 ? "sudo holdfast pin " + String.join(" ", names)
                         + "   # or add the label holdfast.data=movable if the service may start without its data"
                 : "sudo holdfast pin --all";
-        return Optional.of(new Finding(FindingCode.SERVICE_NOT_PINNED, subject, title, detail, remedy));
+        // The subject is constant, so that the alert stays open until the last service is pinned.
+        return Optional.of(new Finding(FindingCode.SERVICE_NOT_PINNED, Finding.SWARM, title, detail, remedy));
     }
 
     private static Optional<Finding> checkStackFiles(TaskMap taskMap) {

@@ -139,6 +139,6 @@ final class DockerFindings {
                 "sudo docker node ls   # bring back the Unreachable manager; if it is permanently lost, demote it and promote a worker");
         // A manager that returns after a force gets its vote back by itself.
         boolean managerReturns = world.nodes().stream().anyMatch(node -> node.isReady() && node.isOutsideRaft());
-        return List.of(managerReturns ? finding.asNote().withRemedy(List.of()) : finding);
+        return List.of(managerReturns ? finding.asTemporaryNote().withRemedy(List.of()) : finding);
     }
 }

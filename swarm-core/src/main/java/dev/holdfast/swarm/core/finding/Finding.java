@@ -18,6 +18,7 @@ import java.util.stream.Stream;
  * @param host the host that reported the problem; empty if the problem only shows when hosts are compared
  * @param remote whether the texts were received from another host
  * @param outage whether the subject is a service that serves nobody, which is worse than its other faults
+ * @param temporary whether it is a problem that counts as a note only for now, for example while a host reboots
  * @param failsOn the hosts, services, VIPs or VRRP instances, apart from the subject, that are involved. {@link
  *     RootCauses} matches causes and effects by them
  * @param effects the findings that this problem causes; see {@link RootCauses}
@@ -32,6 +33,7 @@ public record Finding(
         Optional<String> host,
         boolean remote,
         boolean outage,
+        boolean temporary,
         List<String> failsOn,
         List<Finding> effects) {
     /** The subject of a finding about the whole Swarm. */
@@ -48,6 +50,7 @@ public record Finding(
                 /* host= */ Optional.empty(),
                 /* remote= */ false,
                 /* outage= */ false,
+                /* temporary= */ false,
                 /* failsOn= */ List.of(),
                 /* effects= */ List.of());
     }
@@ -111,7 +114,7 @@ public record Finding(
     /** Returns a copy that is attributed to the local host, which has the given name. */
     public Finding asLocal(String hostName) {
         return new Finding(
-                code, severity, subject, title, detail, remedy, Optional.of(hostName), false, outage, failsOn, effects);
+                code, severity, subject, title, detail, remedy, Optional.of(hostName), false, outage, temporary, failsOn, effects);
     }
 
     /**
@@ -130,35 +133,42 @@ public record Finding(
                 Optional.of(hostName),
                 true,
                 outage,
+                temporary,
                 failsOn,
                 List.of());
     }
 
     /** Returns a copy that is shown, but raises no alarm. */
     public Finding asNote() {
-        return new Finding(code, Severity.NOTE, subject, title, detail, remedy, host, remote, outage, failsOn, effects);
+        return new Finding(code, Severity.NOTE, subject, title, detail, remedy, host, remote, outage, temporary, failsOn, effects);
+    }
+
+    /** Returns a copy that raises no alarm for now. Unlike {@link #asNote}, this does not resolve an open alert. */
+    public Finding asTemporaryNote() {
+        return new Finding(
+                code, Severity.NOTE, subject, title, detail, remedy, host, remote, outage, true, failsOn, effects);
     }
 
     public Finding withOutage(boolean servesNobody) {
         return new Finding(
-                code, severity, subject, title, detail, remedy, host, remote, servesNobody, failsOn, effects);
+                code, severity, subject, title, detail, remedy, host, remote, servesNobody, temporary, failsOn, effects);
     }
 
     public Finding failingOn(List<String> hosts) {
-        return new Finding(code, severity, subject, title, detail, remedy, host, remote, outage, hosts, effects);
+        return new Finding(code, severity, subject, title, detail, remedy, host, remote, outage, temporary, hosts, effects);
     }
 
     public Finding reworded(String newSubject, String newTitle, Optional<String> newDetail) {
         return new Finding(
-                code, severity, newSubject, newTitle, newDetail, remedy, host, remote, outage, failsOn, effects);
+                code, severity, newSubject, newTitle, newDetail, remedy, host, remote, outage, temporary, failsOn, effects);
     }
 
     public Finding withRemedy(List<String> newRemedy) {
-        return new Finding(code, severity, subject, title, detail, newRemedy, host, remote, outage, failsOn, effects);
+        return new Finding(code, severity, subject, title, detail, newRemedy, host, remote, outage, temporary, failsOn, effects);
     }
 
     Finding withEffects(List<Finding> newEffects) {
         return new Finding(
-                code, severity, subject, title, detail, remedy, host, remote, outage, failsOn, List.copyOf(newEffects));
+                code, severity, subject, title, detail, remedy, host, remote, outage, temporary, failsOn, List.copyOf(newEffects));
     }
 }
