@@ -105,6 +105,7 @@ final class SampleReports {
                 Optional.of("cube02"),
                 /* remote= */ true,
                 /* outage= */ false,
+                /* temporary= */ false,
                 /* failsOn= */ List.of(),
                 List.of(effect));
     }
