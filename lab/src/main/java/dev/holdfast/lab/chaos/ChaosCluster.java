@@ -77,7 +77,12 @@ final class ChaosCluster {
                 command: [sh, -c, "trap 'sleep 3; exit' TERM; sleep 100000 & wait"]
                 environment: { RELEASE: $RELEASE }
                 volumes: ["collector:/data"]
-                deploy: { endpoint_mode: $ENDPOINT_MODE, mode: global, placement: { constraints: [node.hostname!=h3] } }
+                deploy:
+                  endpoint_mode: $ENDPOINT_MODE
+                  mode: global
+                  placement: { constraints: [node.hostname!=h3] }
+                  # As the known limitations advise. In a rolling update, Swarm itself can overlap the old and new tasks.
+                  update_config: { parallelism: 0 }
             volumes: { redis: { name: redis }, postgres: { name: postgres }, collector: {} }
             networks: { default: { attachable: true } }
             """;
