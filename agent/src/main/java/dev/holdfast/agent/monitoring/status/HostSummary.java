@@ -200,7 +200,7 @@ public record HostSummary(
                 .min(Comparator.naturalOrder())
                 .map(cause -> switch (cause) {
                     case RECOVERING -> " for the quorum recovery";
-                    case NODE_MAY_BE_DOWN -> " until it is safely back";
+                    case NODE_MAY_BE_DOWN -> " until it returns and its old tasks have stopped";
                     case OLD_TASKS_RUNNING -> " until its old tasks have stopped";
                     case RESTART_NEEDED -> " for a restart of Docker";
                     default -> ": " + cause.text();

@@ -197,7 +197,7 @@ public record Outage(
     public String describe() {
         return describeServices()
                 + (degradedServices.isEmpty() ? "" : "; with lost replicas: " + Excerpt.join(", ", degradedServices))
-                + (unschedulable.isEmpty() ? "" : "; a leader could not start " + Excerpt.join(", ", unschedulable))
+                + (unschedulable.isEmpty() ? "" : "; a recovery would not restore " + Excerpt.join(", ", unschedulable))
                 + (nonEssential.isEmpty() ? "" : "; not essential: " + Excerpt.join(", ", nonEssential))
                 + "; a forced recovery would " + describeLocalStops() + "restart Docker on this host";
     }

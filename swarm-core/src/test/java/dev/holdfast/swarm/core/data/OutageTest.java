@@ -136,8 +136,8 @@ class OutageTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             # restart policy is "none", has a volume on the lost host, essential, expected text
-            true,                       false,                         true,      a leader could not start db
-            false,                      true,                          true,      a leader could not start db
+            true,                       false,                         true,      a recovery would not restore db
+            false,                      true,                          true,      a recovery would not restore db
             false,                      false,                         false,     'not essential: db'
             """)
     void needsNoLeaderForUnschedulableOrNonEssentialService(
