@@ -84,7 +84,8 @@ class AgentTest {
         assertThat(agent.httpStatus("/healthz")).isEqualTo(200);
         assertThat(agent.httpStatus("/readyz")).isEqualTo(200);
         assertThat(agent.status().toString()).contains("VI_1", "MASTER", Router.VIP);
-        assertThat(agent.command("status")).contains("VI_1", "MASTER");
+        assertThat(agent.command("status")).contains(Router.VIP, "MASTER");
+        assertThat(agent.command("status", "localhost")).containsPattern("(?m)^VI_1 +MASTER ");
         assertThat(agent.command("status", "--json")).contains("VI_1", "MASTER");
         Await.until("the state file", LIMIT, () -> agent.stateFile().contains("INSTANCE VI_1 MASTER 200"));
         assertThat(agent.metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_1", "to", "MASTER"))

@@ -291,7 +291,7 @@ class DoctorTest {
                     LIMIT,
                     () -> agent.command("status")
                                     .lines()
-                                    .filter(line -> line.contains(" of " + Router.INSTANCE))
+                                    .filter(line -> line.matches("[abc] +\\S+ +(MASTER|BACKUP)\\b.*"))
                                     .count()
                             == 3);
         }
