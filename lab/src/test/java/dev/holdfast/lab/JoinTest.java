@@ -178,7 +178,7 @@ class JoinTest {
                 .filteredOn(text -> text.contains("no longer sends notifications"))
                 .hasSize(1);
         assertThat(messages.toString())
-                .containsOnlyOnce("It is at " + b.host().address() + ".")
+                .containsOnlyOnce("Its IP address is " + b.host().address() + ".")
                 .doesNotContain("a has joined");
 
         b.reload(b.host().read(FILE) + "holdfast.swarm.heal.policy = guarded\n");

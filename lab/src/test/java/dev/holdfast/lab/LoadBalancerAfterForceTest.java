@@ -64,7 +64,7 @@ class LoadBalancerAfterForceTest {
                     AgentProcess agent = trial.agent(survivor);
                     trial.configure(survivor, "heal.restart-docker = []");
                     loseTheOtherManager(trial);
-                    agent.process().awaitLine("since a force, connections", SwarmTrial.REUNION);
+                    agent.process().awaitLine("hanging since a forced recovery", SwarmTrial.REUNION);
                     replaceTask(survivor);
                     assertThat(reachesWorker(survivor)).isFalse();
 
@@ -138,7 +138,7 @@ class LoadBalancerAfterForceTest {
             Dockerd survivor = trial.manager(1);
             trial.configure(survivor, "heal.restart-docker = [\"/bin/false\"]");
             loseTheOtherManager(trial);
-            trial.agent(survivor).process().awaitLine("since a force, connections", SwarmTrial.REUNION);
+            trial.agent(survivor).process().awaitLine("hanging since a forced recovery", SwarmTrial.REUNION);
             assertThat(trial.agent(survivor).log()).contains("restart-docker failed");
             trial.assertForces(1);
             trial.assertKept(survivor);

@@ -80,7 +80,7 @@ class OverruledQuorumSoakTest {
                 Await.until(
                         "the notice and the specs to be gone",
                         SOON,
-                        () -> !each.status().toString().contains("overruled")
+                        () -> !each.status().toString().contains("still had a leader")
                                 && !Files.exists(engine.host().folder().resolve(KEPT)));
                 assertThat(each.log()
                                 + engine.host().read("state/memory.json")

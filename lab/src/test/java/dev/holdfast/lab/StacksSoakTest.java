@@ -31,7 +31,9 @@ class StacksSoakTest {
             pauseUpdate(healer);
             setOthers(trial, healer, "active");
             awaitWarning(agent, "paused");
-            assertThat(agent.status().toString()).doesNotContainPattern("Service (cache|grace|shared|tied)_it");
+            assertThat(agent.status().path("problems").valueStream().toList())
+                    .noneMatch(problem -> problem.path("code").asText().equals("service-not-pinned")
+                            && problem.path("detail").asText().matches(".*(cache|grace|shared|tied)_it.*"));
             String volume = healer.get("/containers/" + task(healer, "cache") + "/json")
                     .at("/Mounts/0/Name")
                     .asText();
@@ -77,7 +79,7 @@ class StacksSoakTest {
             Await.until(
                     "the warning",
                     SwarmTrial.RAFT,
-                    () -> agent.status().toString().contains("A heal could not protect replicas_"));
+                    () -> agent.status().toString().contains("A recovery could not protect replicas_"));
             trial.manager(2).host().link().cut();
             agent.awaitRefusal("data-at-risk", SwarmTrial.REUNION);
             trial.assertForces(0);

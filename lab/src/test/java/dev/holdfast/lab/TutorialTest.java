@@ -55,7 +55,7 @@ class TutorialTest {
                 Await.until(
                         "a message about the move",
                         SOON,
-                        () -> messages.stream().anyMatch(text -> text.contains("192.168.1.70 is on cube02")));
+                        () -> messages.stream().anyMatch(text -> text.contains("192.168.1.70 failed over to cube02")));
             } else {
                 host(step.group("host")).host().link().plug();
                 Await.until(
@@ -69,8 +69,8 @@ class TutorialTest {
         }
 
         assertThat(output("holdfast status")).contains("MASTER", "cube01", "cube02", "cube03");
-        assertThat(output("holdfast history")).contains("cube02 takes 192.168.1.70");
-        assertThat(output("sudo holdfast whatif --lose cube01,cube02")).contains("cube03", "heal");
+        assertThat(output("holdfast history")).contains("192.168.1.70 failed over from cube01 to cube02");
+        assertThat(output("sudo holdfast whatif --lose cube01,cube02")).contains("cube03 forces a new cluster");
         host("cube01")
                 .run("test", "-f", "/usr/share/doc/holdfast/docs/how-to/install.md")
                 .orThrow();

@@ -96,7 +96,7 @@ class ViewsAgreeTest {
         Await.until(
                 "the firewall to be named",
                 LIMIT,
-                () -> a.cluster().path("problems").toString().contains("It reported a moment ago"));
+                () -> a.cluster().path("problems").toString().contains("Its heartbeats still arrive"));
         assertThat(problems.get()).doesNotContain("no-failover-target");
     }
 
@@ -123,7 +123,7 @@ class ViewsAgreeTest {
             assertAllViewsSay(
                     List.of(last), "host-unreachable", "no-failover-target", "swarm-no-leader", "recovery-blocked");
             assertThat(last.command("status"))
-                    .contains("m3 is isolated from the network", "no answer from m1 and m2", "witness")
+                    .contains("m3 is isolated from the network", "It cannot reach m1 and m2", "witness")
                     .doesNotContain("rpc error");
         });
     }

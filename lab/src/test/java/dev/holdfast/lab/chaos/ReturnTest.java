@@ -44,7 +44,7 @@ class ReturnTest {
         awaitMessage(cluster, false, "When h4 returns, two tasks may share a volume");
         worker.host().link().restore();
         // The tense depends on whether the old container is still running when the alert is sent.
-        awaitMessage(cluster, true, "of shop_collector (are running on the same|have shared a) volume");
+        awaitMessage(cluster, true, "of shop_collector (are running on|used) the same volume");
         assertThat(checker.findHarm(Instant.EPOCH)).isNotEmpty();
     }
 
