@@ -143,7 +143,7 @@ class ReleaseTest {
                 SOON,
                 () -> on(first, "setpriv --reuid=nobody --clear-groups holdfast")
                         .lines()
-                        .filter(line -> line.matches("\\S+ +[0-9.]+ +(MASTER|BACKUP)\\b.*"))
+                        .filter(line -> line.matches("\\S+  .*  (MASTER|BACKUP)\\b.*"))
                         .count(),
                 3L);
         System.out.println("From nothing to an address on three hosts: "

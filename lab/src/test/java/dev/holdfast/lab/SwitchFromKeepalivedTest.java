@@ -104,7 +104,9 @@ class SwitchFromKeepalivedTest {
         init(host);
         lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
 
-        assertThat(host.run("holdfast", "status").out()).contains("MASTER").doesNotContain("error", "DOCKER_DOWN");
+        assertThat(host.run("holdfast", "status").out())
+                    .contains("MASTER")
+                    .doesNotContain("error", "Docker is not responding");
         assertThat(host.run("holdfast", "doctor").out()).doesNotContain("error", "docker-", "keepalived-conflict");
 
         host.run("systemctl", "enable", "keepalived").orThrow();
