@@ -105,8 +105,8 @@ class SwitchFromKeepalivedTest {
         lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
 
         assertThat(host.run("holdfast", "status").out())
-                    .contains("MASTER")
-                    .doesNotContain("error", "Docker is not responding");
+                .contains("MASTER")
+                .doesNotContain("error", "Docker is not responding");
         assertThat(host.run("holdfast", "doctor").out()).doesNotContain("error", "docker-", "keepalived-conflict");
 
         host.run("systemctl", "enable", "keepalived").orThrow();
