@@ -135,7 +135,7 @@ class AddressCasesTest {
         Examples.shell(
                 b, "tar -cC engine/root . | docker import -c 'LABEL holdfast.address=" + ADDRESS + "' - labelled");
         b.docker("run", "-d", "--publish=80:80", "--stop-signal=KILL", "labelled", "/bin/busybox", "httpd", "-f");
-        awaitStatus("Port 53 is not published there");
+        awaitStatus("Port 53 is not published at the VIP");
         awaitStatus("is inherited from its image");
         Await.holdsFor(
                 "nobody holds the address", PROMPTLY, () -> lab.holders(ADDRESS).isEmpty());

@@ -151,11 +151,11 @@ class AlertsTest {
         a.host().write(FILE, a.host().read(FILE) + ntfy.keys());
         a.host().exec("chmod", "644", FILE);
         assertThat(a.tryCommand("reload").orThrow().err()).contains("chmod 600").doesNotContain(SECRET);
-        assertThat(a.tryCommand("alerts", "test").orThrow().err()).contains("Alerts are not set on b");
+        assertThat(a.tryCommand("alerts", "test").orThrow().err()).contains("Alerts are not configured on b");
         assertThat(ntfy.messages("test"))
                 .containsExactly("Notifications from a reach this receiver. No action is needed.");
         lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
-        assertThat(b.command("status", "--check")).contains("Alerts are not set on b");
+        assertThat(b.command("status", "--check")).contains("Alerts are not configured on b");
 
         // An error on a host without alerts.
         String good = second.read(FILE);
@@ -163,7 +163,7 @@ class AlertsTest {
         assertThat(a.tryCommand("status", "--check").exit()).isOne();
         assertThat(a.tryCommand("status", "--check", "--json").exit()).isOne();
         assertThat(a.tryCommand("status", "--check", "localhost").exit()).isZero();
-        assertThat(a.command("status")).contains("[configuration-rejected]");
+        assertThat(a.command("status")).contains("[configuration-rejected, reported by b]");
         ntfy.await("problem", 1);
         assertThat(a.metric("holdfast_problem", "code", "configuration-rejected"))
                 .isOne();

@@ -52,7 +52,7 @@ class DataTest {
             assertThat(spec(survivor, "tied")).doesNotContain("holdfast");
 
             String command = "service update --constraint-rm node.hostname==m2 --label-add holdfast.abandon=m2 cache";
-            awaitStatus(agent, "cache waits for m2");
+            awaitStatus(agent, "cache is down until m2 is available");
             survivor.docker((command + " -d --no-resolve-image").split(" ", -1));
             Await.until("cache to start", SwarmTrial.RAFT, () -> runs(survivor, "cache"));
 
@@ -91,7 +91,7 @@ class DataTest {
                     create(trial, survivor, names);
                     Swarm.createWebService(
                             survivor, "replicas", List.of("--mount", "src=own,dst=/data", "--replicas", "3"));
-                    awaitStatus(agent, "A heal could not protect replicas");
+                    awaitStatus(agent, "A recovery could not protect replicas");
 
                     loseLeader(trial);
                     agent.awaitRefusal("data-at-risk", SwarmTrial.REUNION);

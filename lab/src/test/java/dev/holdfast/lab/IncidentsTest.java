@@ -139,7 +139,9 @@ class IncidentsTest {
                 .startsWith("2 of 3 hosts are down", "m3 has recovered the Swarm")
                 .last(InstanceOfAssertFactories.STRING)
                 .startsWith(RESOLVED);
-        assertThat(messages.getFirst().text()).contains("repair", "Power on m1 and m2");
+        assertThat(messages.getFirst().text())
+                .containsPattern("(forcing|and then force|before it forces) a new cluster")
+                .contains("Power on m1 and m2");
         assertThat(messages.toString()).contains("m1 is reachable again after", "m2 is reachable again after");
     }
 
