@@ -72,7 +72,7 @@ class CliTest {
                     import                          | FILE
                     heal                            | missing subcommand
                     heal force                      | force
-                    status --watch --json           | --watch does not work with --json
+                    status --watch --json           | --watch cannot be combined with --json
                     completion                      | missing subcommand
                     init                            | --vip ADDRESS[/PREFIX] is required
                     init --vip 10.0.0               | is not an IPv4 or IPv6 address

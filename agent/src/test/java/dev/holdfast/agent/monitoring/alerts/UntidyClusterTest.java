@@ -56,7 +56,7 @@ class UntidyClusterTest {
 
         web.setLacksReplica(false);
         cluster.run(90);
-        assertThat(titles()).containsExactly("web is degraded", "Resolved: web is degraded");
+        assertThat(titles()).containsExactly("web is degraded", "Resolved: web is running normally again");
     }
 
     @Test
