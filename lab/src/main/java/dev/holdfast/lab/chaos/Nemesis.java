@@ -61,7 +61,10 @@ final class Nemesis {
         if (recipe.stream()
                 .anyMatch(step ->
                         step.verb() == Verb.KILL_DOCKER && step.arguments().contains(ChaosCluster.STANDALONE_HOST))) {
-            await("the standalone container to start", Checker.RECOVERY_LIMIT, cluster::startStandaloneContainerAfterCrash);
+            await(
+                    "the standalone container to start",
+                    Checker.RECOVERY_LIMIT,
+                    cluster::startStandaloneContainerAfterCrash);
         }
         return new Episode(begun, lastStep, List.copyOf(forceDelays), List.copyOf(failures));
     }

@@ -72,8 +72,7 @@ final class OperationEvents {
                 String pinKey = key + "/" + pin.serviceId();
                 recentKeys.add(pinKey);
                 if (isNew(pinKey, timeline)) {
-                    Description text = Description.of(
-                                    self, self + " pinned " + describePins(List.of(pin), " to "))
+                    Description text = Description.of(self, self + " pinned " + describePins(List.of(pin), " to "))
                             .because(Reason.PIN_NEEDED.text());
                     Duration age = world.now().since(entry.endedAt());
                     events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));
@@ -264,6 +263,9 @@ final class OperationEvents {
 
     private static String describePins(List<Operation.ServicePin> pins, String preposition) {
         return Excerpt.join(
-                ", ", pins.stream().map(pin -> pin.service() + preposition + pin.host()).toList());
+                ", ",
+                pins.stream()
+                        .map(pin -> pin.service() + preposition + pin.host())
+                        .toList());
     }
 }

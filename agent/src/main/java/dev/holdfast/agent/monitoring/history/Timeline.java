@@ -295,9 +295,7 @@ final class Timeline {
         boolean wasWatched = end.event().phase() == LocalEvent.Phase.END
                 && !open.timekeepers().isEmpty();
         String after = clocksAgree && wasWatched ? " after " + TextFormat.duration(duration) : "";
-        String title = end.event().kind().isReturn()
-                ? titleOf(end) + after
-                : "Resolved" + after + ": " + titleOf(end);
+        String title = end.event().kind().isReturn() ? titleOf(end) + after : "Resolved" + after + ": " + titleOf(end);
         addItem(end, text -> Description.of(text.subject(), title), Duration.ZERO);
     }
 

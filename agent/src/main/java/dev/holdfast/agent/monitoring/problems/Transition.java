@@ -59,7 +59,8 @@ public record Transition(Problem problem, String title, boolean returned, Durati
             return report.presence()
                     .reports()
                     .filter(host -> host.node().equals(subject))
-                    .flatMap(host -> host.swarm().flatMap(swarm -> swarm.lastPoll().state()).stream())
+                    .flatMap(host ->
+                            host.swarm().flatMap(swarm -> swarm.lastPoll().state()).stream())
                     .filter(state -> state == SwarmState.HAS_LEADER || state == SwarmState.WORKER)
                     .findFirst()
                     .map(_ -> "Docker is responding again on " + subject);

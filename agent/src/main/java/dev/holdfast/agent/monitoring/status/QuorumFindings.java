@@ -146,7 +146,8 @@ final class QuorumFindings {
         }
         PlanReport plan = swarm.forcePlan();
         if (plan.plan().runs(Action.FORCE)) {
-            return " " + healer.name() + " is now forcing a new cluster, which restarts Docker and the containers on that host.";
+            return " " + healer.name()
+                    + " is now forcing a new cluster, which restarts Docker and the containers on that host.";
         }
         return plan.waitingUntil()
                 .filter(_ -> plan.plan().type() == PlanKind.Type.WAIT && !swarm.isUndecided())

@@ -78,7 +78,8 @@ class ProblemTrackerTest {
 
         assertThat(log)
                 .containsExactly(
-                        "Problem: web fails. [service-degraded]", "Resolved: \"web fails\" no longer applies (30 s ago). [service-degraded]");
+                        "Problem: web fails. [service-degraded]",
+                        "Resolved: \"web fails\" no longer applies (30 s ago). [service-degraded]");
     }
 
     @ParameterizedTest

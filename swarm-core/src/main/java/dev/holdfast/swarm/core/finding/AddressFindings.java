@@ -167,15 +167,14 @@ public final class AddressFindings {
         Stream<String> claimedAddresses =
                 Claimant.parseAddresses(container.label()).stream().filter(allowed::contains);
         if (container.inherited()) {
-            return claimedAddresses.map(
-                    address -> new Finding(
+            return claimedAddresses.map(address -> new Finding(
                             FindingCode.VIP_LABEL_MISPLACED,
                             name,
                             name + " cannot claim VIP " + address,
                             "Its holdfast.address label is inherited from its image, so Holdfast ignores the label.",
                             List.of(
                                     "Rebuild the image without the label. If the container should have the VIP, set the label on the container instead."))
-                            .failingOn(List.of(address)));
+                    .failingOn(List.of(address)));
         }
         return Stream.concat(
                 checkLabel(name, container.label(), allowed),
@@ -239,15 +238,15 @@ public final class AddressFindings {
             if (service.labels().get(Claimant.LABEL) == null) {
                 return Stream.empty();
             }
-            return Stream.of(
-                    new Finding(
+            return Stream.of(new Finding(
                             FindingCode.VIP_LABEL_MISPLACED,
                             name,
                             name + " has its holdfast.address label under deploy.labels",
                             "Holdfast reads the label only from containers, so the service has no VIP.",
                             List.of(
                                     "Move the label to labels, at the same level as image, and redeploy. With docker service create, use --container-label."))
-                            .failingOn(List.copyOf(Claimant.parseAddresses(service.labels().get(Claimant.LABEL)))));
+                    .failingOn(
+                            List.copyOf(Claimant.parseAddresses(service.labels().get(Claimant.LABEL)))));
         }
         List<String> ingressPortRemedies = service.ports().stream()
                 .filter(SwarmService.PublishedPort::ingress)

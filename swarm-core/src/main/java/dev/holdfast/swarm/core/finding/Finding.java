@@ -114,7 +114,18 @@ public record Finding(
     /** Returns a copy that is attributed to the local host, which has the given name. */
     public Finding asLocal(String hostName) {
         return new Finding(
-                code, severity, subject, title, detail, remedy, Optional.of(hostName), false, outage, temporary, failsOn, effects);
+                code,
+                severity,
+                subject,
+                title,
+                detail,
+                remedy,
+                Optional.of(hostName),
+                false,
+                outage,
+                temporary,
+                failsOn,
+                effects);
     }
 
     /**
@@ -140,7 +151,8 @@ public record Finding(
 
     /** Returns a copy that is shown, but raises no alarm. */
     public Finding asNote() {
-        return new Finding(code, Severity.NOTE, subject, title, detail, remedy, host, remote, outage, temporary, failsOn, effects);
+        return new Finding(
+                code, Severity.NOTE, subject, title, detail, remedy, host, remote, outage, temporary, failsOn, effects);
     }
 
     /** Returns a copy that raises no alarm for now. Unlike {@link #asNote}, this does not resolve an open alert. */
@@ -151,24 +163,59 @@ public record Finding(
 
     public Finding withOutage(boolean servesNobody) {
         return new Finding(
-                code, severity, subject, title, detail, remedy, host, remote, servesNobody, temporary, failsOn, effects);
+                code,
+                severity,
+                subject,
+                title,
+                detail,
+                remedy,
+                host,
+                remote,
+                servesNobody,
+                temporary,
+                failsOn,
+                effects);
     }
 
     public Finding failingOn(List<String> hosts) {
-        return new Finding(code, severity, subject, title, detail, remedy, host, remote, outage, temporary, hosts, effects);
+        return new Finding(
+                code, severity, subject, title, detail, remedy, host, remote, outage, temporary, hosts, effects);
     }
 
     public Finding reworded(String newSubject, String newTitle, Optional<String> newDetail) {
         return new Finding(
-                code, severity, newSubject, newTitle, newDetail, remedy, host, remote, outage, temporary, failsOn, effects);
+                code,
+                severity,
+                newSubject,
+                newTitle,
+                newDetail,
+                remedy,
+                host,
+                remote,
+                outage,
+                temporary,
+                failsOn,
+                effects);
     }
 
     public Finding withRemedy(List<String> newRemedy) {
-        return new Finding(code, severity, subject, title, detail, newRemedy, host, remote, outage, temporary, failsOn, effects);
+        return new Finding(
+                code, severity, subject, title, detail, newRemedy, host, remote, outage, temporary, failsOn, effects);
     }
 
     Finding withEffects(List<Finding> newEffects) {
         return new Finding(
-                code, severity, subject, title, detail, remedy, host, remote, outage, temporary, failsOn, List.copyOf(newEffects));
+                code,
+                severity,
+                subject,
+                title,
+                detail,
+                remedy,
+                host,
+                remote,
+                outage,
+                temporary,
+                failsOn,
+                List.copyOf(newEffects));
     }
 }

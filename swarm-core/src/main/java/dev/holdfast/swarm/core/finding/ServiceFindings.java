@@ -56,7 +56,11 @@ public final class ServiceFindings {
 
     private static Finding toFinding(Key key, List<CheckResult> faults, World world) {
         String detail = Excerpt.join(
-                        ". ", faults.stream().map(ServiceFindings::capitalize).distinct().toList())
+                        ". ",
+                        faults.stream()
+                                .map(ServiceFindings::capitalize)
+                                .distinct()
+                                .toList())
                 + ".";
         FindingCode code = key.code();
         String name = key.subject();
@@ -109,7 +113,8 @@ public final class ServiceFindings {
                         name,
                         name + " publishes a port on which it does not listen",
                         detail,
-                        "sudo docker service update --publish-rm TARGET_PORT " + name + "   # if the port is not needed");
+                        "sudo docker service update --publish-rm TARGET_PORT " + name
+                                + "   # if the port is not needed");
             case SERVICE_UNREACHABLE ->
                 unreached(name, faults, detail, world)
                         .failingOn(findHostsOnPath(name, faults, world))
@@ -138,7 +143,8 @@ public final class ServiceFindings {
     /** Returns the text of a check as the start of a sentence. The name of a service keeps its case. */
     private static String capitalize(CheckResult fault) {
         String text = fault.text();
-        boolean startsWithName = fault.service().filter(name -> text.startsWith(name + " ")).isPresent();
+        boolean startsWithName =
+                fault.service().filter(name -> text.startsWith(name + " ")).isPresent();
         return startsWithName ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1);
     }
 

@@ -141,8 +141,8 @@ public final class NetworkCheck {
                 String state = open
                         ? " accepts connections"
                         : " does not answer; the host or its Docker is down, or port 7946 is blocked";
-                checks.add(
-                        CheckResult.ofNode(Kind.OVERLAY, node.id(), open, "the overlay network of " + node.name() + state));
+                checks.add(CheckResult.ofNode(
+                        Kind.OVERLAY, node.id(), open, "the overlay network of " + node.name() + state));
             } else if (open && hostListedAsDown) {
                 // The daemon runs, but its heartbeats do not reach the leader.
                 String text = "node " + node.name()

@@ -51,7 +51,8 @@ class OutageTest {
         assertThat(outage.expectedBack()).isEmpty();
         assertThat(outage.unschedulable()).isEmpty();
         assertThat(outage.nonEssential()).isEmpty();
-        assertThat(swarm.outage().describe()).contains("without a running task: db", "stop 1 container and restart Docker");
+        assertThat(swarm.outage().describe())
+                .contains("without a running task: db", "stop 1 container and restart Docker");
 
         swarm.reachable("m3");
         assertThat(swarm.outage().runningServices()).isEqualTo(2);
@@ -200,7 +201,8 @@ class OutageTest {
     void reportsUnknownWithoutContainerList() {
         swarm.poll().loseLeader();
         swarm.builder.stub(new Query.ListTaskContainers(), new ApiReply.NotSent<>());
-        assertThat(swarm.outage().describe()).contains("not known", "would stop the service containers and restart Docker");
+        assertThat(swarm.outage().describe())
+                .contains("not known", "would stop the service containers and restart Docker");
     }
 
     @Test
