@@ -59,6 +59,8 @@ class TakeOverTest {
                 "the first advert of a", LIMIT, () -> sniffer.lastAdvertOf(a).isPresent());
         assertThat(client.succeeds("ping", "-c1", "-W2", Router.VIP)).isTrue();
         assertThat(client.neighbour(Router.VIP)).contains(a.mac());
+        // With unicast, the advertisements of b only reach the wire if b has resolved a's address before the cut.
+        assertThat(b.succeeds("ping", "-c1", "-W2", a.address())).isTrue();
 
         Instant cut = Instant.now();
         a.link().cut();
