@@ -197,7 +197,7 @@ class AgentTest {
     void showsEndOfStartupDelayInStatus() throws Exception {
         engine.get().startsAt = Optional.of(Instant.parse("2026-01-02T03:05:00.5Z"));
         assertThat(HostStatusText.format(Reports.read(fetchStatus(), HostReport.class), Clock.systemUTC()))
-                .containsPattern("No instance becomes MASTER before 2026-01-0. ..:05:00 \\(startup-delay\\)\n");
+                .containsPattern("No instance becomes MASTER before 2026-01-0. ..:05:00 \\S+ \\(startup-delay\\)\n");
     }
 
     @Test
@@ -463,7 +463,7 @@ class AgentTest {
                 .isEqualTo(ExitCode.DONE);
         assertThat(err.toString()).isEmpty();
         assertThat(out.toString()).containsPattern("""
-                        INSTANCE +STATE +SINCE +PRIORITY +INTERFACE +VRID +ADDRESSES +MASTER
+                        INSTANCE +STATE +SINCE +PRIORITY +INTERFACE +VRID +VIPS +MASTER
                         VI_1 +BACKUP +\\d+ \\w+ ago \\(.*\\) +100 +eth0 +51 +10\\.0\\.0\\.70/24 +-
                         """);
     }

@@ -63,7 +63,7 @@ class ClusterOverviewTest {
                 .containsSubsequence("Run the safety checks", "Force a new cluster", "Restart Docker");
         assertThat(verboseStatus())
                 .doesNotContain("Quorum recovery on")
-                .containsPattern("cube02 .* unreachable +manager +down +drain .*drained by Holdfast until it is safely")
+                .containsPattern("cube02 .* unreachable +manager +down +drain .*drained by Holdfast until it returns")
                 .containsPattern("cube03 .* MASTER +leader +ready +active\n")
                 .containsPattern("db +down +0/1 +- +temporary pin \\(cube02\\)");
     }
