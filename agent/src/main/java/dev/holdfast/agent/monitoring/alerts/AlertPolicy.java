@@ -145,9 +145,11 @@ final class AlertPolicy {
                 .toList();
         boolean mayFollowUp = history.clockMillis() - history.lastSentMillis() >= GROUP_INTERVAL.toMillis();
         boolean hasRecovered = history.notices().stream().anyMatch(AlertPolicy::isRecovery);
+        // Notifications about other groups delay a group by one interval at most, however many of them are sent.
         List<String> dueGroups = waitingGroups.stream()
+                .filter(group -> mayFollowUp || hasLasted(waitingSince, group, GROUP_INTERVAL, now))
                 .filter(group -> hasLasted(waitingSince, group, MAX_SETTLE_TIME, now)
-                        || (mayFollowUp && hasLasted(waitingSince, group, wait, now) && isSettled(group, problems)))
+                        || (hasLasted(waitingSince, group, wait, now) && isSettled(group, problems)))
                 .toList();
         if (hasRecovered && dueGroups.contains(HOST_GROUP) && !isEnding(HOST_GROUP, gone, now)) {
             return Optional.of(composer.recovery(

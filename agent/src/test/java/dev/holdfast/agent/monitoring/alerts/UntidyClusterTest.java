@@ -44,6 +44,17 @@ class UntidyClusterTest {
     }
 
     @Test
+    void sendsAWarningAlthoughUnrelatedAlertsKeepComing() {
+        cluster.swarm().deploy("db", "cube01").withData();
+        for (int i = 0; i < 5; i++) {
+            cluster.swarm().deploy("broken" + i, "cube02").setCrashing(true);
+            cluster.run(50);
+        }
+
+        assertThat(titles()).contains("db is not pinned to its data");
+    }
+
+    @Test
     void keepsAServiceAlertOpenWhileAnotherHostReturns() {
         ScriptedSwarm.Service web = cluster.swarm().deploy("web", "cube01");
         web.setLacksReplica(true);
