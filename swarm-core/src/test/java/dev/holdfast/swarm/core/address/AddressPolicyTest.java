@@ -1202,6 +1202,8 @@ class AddressPolicyTest {
                     new Query.ListLocalSubnets(),
                     List.of(Subnet.parse("10.0.0.61/24").orElseThrow()));
             nodes.forEach(node -> node.openPorts = NO_PORTS);
+            // The overlap misroutes the replies, so the ports are silent.
+            nodes.forEach(node -> node.whenClosed = PortOutcome.SILENT);
 
             runSeconds(STEADY_STATE_SECONDS);
 

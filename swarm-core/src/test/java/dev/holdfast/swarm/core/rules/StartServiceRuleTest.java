@@ -34,7 +34,7 @@ class StartServiceRuleTest {
 
     /** The advice in the status of a service that the force has stopped and that the agent does not start. */
     private static final String START_MANUALLY =
-            ". The recovery stopped a task, and Swarm will not replace it. To start it, run docker service update --force web";
+            ". The recovery stopped a task, and Swarm will not replace it. To start it, run sudo docker service update --force web";
 
     /** The status of a service whose task has ended by itself, so that nothing serves its published port. */
     private static final String ENDED_BY_ITSELF = "web has completed, so nothing serves its published port";
