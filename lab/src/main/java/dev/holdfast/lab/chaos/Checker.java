@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Checks an episode from outside, through a client, Docker and the notifications. It asks no agent, and has no exemptions. */
+/** Checks an episode from outside, through a client, Docker and the notifications. It asks no agent, and excuses no harm. */
 final class Checker {
 
     static final Duration RECOVERY_LIMIT = Duration.ofMinutes(5);
