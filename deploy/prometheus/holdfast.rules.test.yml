@@ -67,7 +67,7 @@ tests:
             exp_annotations:
               summary: "The Holdfast agent at a:9651 is unresponsive"
               description: "Its event loop does not respond, so the host cannot keep or take over the VIP. Check the host's load and the agent's log."
-              runbook_url: "http://a:9651/runbooks#HoldfastAgentUnresponsive"
+              runbook_url: "http://a:9651/runbooks#holdfastagentunresponsive"
 
   - name: two MASTERs, then one, then none
     interval: 15s
@@ -140,7 +140,7 @@ tests:
             exp_annotations:
               summary: "The script tracker api is down on a:9651"
               description: "This can lower the host's VRRP priority. Run holdfast status on the host to see the result of the last check."
-              runbook_url: "http://a:9651/runbooks#HoldfastTrackerDown"
+              runbook_url: "http://a:9651/runbooks#holdfasttrackerdown"
 
   - name: a single failover is not flapping, but five in ten minutes are
     interval: 15s
@@ -159,7 +159,7 @@ tests:
             exp_annotations:
               summary: "VI_1 has changed its MASTER 5 times in 10 minutes"
               description: "Each change can interrupt client connections. Run holdfast history to see the reasons."
-              runbook_url: "http://a:9651/runbooks#HoldfastVipFlapping"
+              runbook_url: "http://a:9651/runbooks#holdfastvipflapping"
       - alertname: HoldfastVipFlapping
         eval_time: 35m
         exp_alerts: []
@@ -205,7 +205,7 @@ tests:
             exp_annotations:
               summary: "a:9651 attempted a forced recovery of the Swarm (result: success)"
               description: "The Swarm had lost its quorum. Run holdfast history to see what happened, and docker node ls to check that all managers have rejoined."
-              runbook_url: "http://a:9651/runbooks#HoldfastForcedRecovery"
+              runbook_url: "http://a:9651/runbooks#holdfastforcedrecovery"
       # The alert resolves after an hour.
       - alertname: HoldfastForcedRecovery
         eval_time: 70m
@@ -379,4 +379,4 @@ tests:
             exp_annotations:
               summary: "Prometheus does not scrape every running agent of job holdfast"
               description: "Problems that only the missing agent can detect will not trigger alerts. Add every host as a target, and open TCP port 9651 on it."
-              runbook_url: "http://c:9651/runbooks#HoldfastAgentNotScraped"
+              runbook_url: "http://c:9651/runbooks#holdfastagentnotscraped"

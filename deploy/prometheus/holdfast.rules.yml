@@ -50,7 +50,7 @@ groups:
         annotations:
           summary: "Prometheus does not scrape every running agent of job {{ $labels.job }}"
           description: "Problems that only the missing agent can detect will not trigger alerts. Add every host as a target, and open TCP port 9651 on it."
-          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#HoldfastAgentNotScraped"
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#holdfastagentnotscraped"
 
       - alert: HoldfastAgentUnresponsive
         expr: holdfast_up == 0
@@ -60,7 +60,7 @@ groups:
         annotations:
           summary: "The Holdfast agent at {{ $labels.instance }} is unresponsive"
           description: "Its event loop does not respond, so the host cannot keep or take over the VIP. Check the host's load and the agent's log."
-          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#HoldfastAgentUnresponsive"
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#holdfastagentunresponsive"
 
       - alert: HoldfastTwoMasters
         # A host may use the same virtual router ID on several VLANs, each of which needs its own MASTER.
@@ -101,7 +101,7 @@ groups:
         annotations:
           summary: "{{ $labels.vrrp_instance }} has changed its MASTER {{ $value | printf \"%.0f\" }} times in 10 minutes"
           description: "Each change can interrupt client connections. Run holdfast history to see the reasons."
-          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#HoldfastVipFlapping"
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#holdfastvipflapping"
 
       - alert: HoldfastNoBackup
         expr: >-
@@ -128,7 +128,7 @@ groups:
         annotations:
           summary: "The {{ $labels.kind }} tracker {{ $labels.name }} is down on {{ $labels.instance }}"
           description: "This can lower the host's VRRP priority. Run holdfast status on the host to see the result of the last check."
-          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#HoldfastTrackerDown"
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#holdfasttrackerdown"
 
       - alert: HoldfastForcedRecovery
         expr: sum by (job, instance, result) (increase(holdfast_swarm_forced_recoveries_total[1h])) > 0
@@ -137,4 +137,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} attempted a forced recovery of the Swarm (result: {{ $labels.result }})"
           description: "The Swarm had lost its quorum. Run holdfast history to see what happened, and docker node ls to check that all managers have rejoined."
-          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#HoldfastForcedRecovery"
+          runbook_url: "http://{{ with printf `topk(1, up{job=%q})` $labels.job | query }}{{ . | first | label `instance` }}{{ end }}/runbooks#holdfastforcedrecovery"

@@ -81,6 +81,7 @@ class ArchitectureTest {
         assertUsedOnlyIn("com.github.dockerjava..", "..swarm.docker..");
         assertUsedOnlyIn("io.netty..", "..vrrp.engine..", "dev.holdfast.peer..", "..api.http..", "..api.control..");
         assertUsedOnlyIn("picocli..", "..agent.cli..");
+        assertUsedOnlyIn("org.commonmark..", "..api.http..");
         assertUsedOnlyIn("com.typesafe.config..", "dev.holdfast.config..");
         assertUsedOnlyIn("io.micrometer..", "..monitoring.metrics..");
         assertUsedOnlyIn("io.prometheus..", "..monitoring.metrics..");

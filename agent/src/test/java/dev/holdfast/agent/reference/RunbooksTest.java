@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -42,7 +43,8 @@ class RunbooksTest {
                 .distinct()
                 .toList();
 
-        assertThat(entries().map(Entry::code)).containsExactlyInAnyOrderElementsOf(codes);
+        assertThat(entries().map(entry -> entry.code().toLowerCase(Locale.ROOT)))
+                .containsExactlyInAnyOrderElementsOf(codes);
     }
 
     @ParameterizedTest

@@ -22,7 +22,7 @@ record StatusPage(String contentSecurityPolicy, PageCache.Response response) {
 
     /** Renders the runbooks on first use, because most agents are never asked for them. */
     private static final class LazyRunbooks {
-        private static final StatusPage RUNBOOKS = of(RunbookHtml.render(read("runbooks.md")));
+        private static final StatusPage RUNBOOKS = of(RunbookPage.render(read("runbooks.md")));
     }
 
     static StatusPage get() {
