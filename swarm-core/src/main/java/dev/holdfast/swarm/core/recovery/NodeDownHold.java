@@ -49,7 +49,10 @@ final class NodeDownHold {
                 .filter(since ->
                         since.plus(Timing.REGISTRATION).isBefore(world.now().wall()))
                 .isPresent();
-        return isOverdue && hasPinnedWriter(node, world);
+        boolean isUnreachable = findLastReportOfSilentAgent(node, KnownPeers.PRESENCE_TIMEOUT, world)
+                        .isPresent()
+                && NodeFacts.dockerFailsToRespond(node, world);
+        return (isOverdue || isUnreachable) && hasPinnedWriter(node, world);
     }
 
     /** Returns until when a ready node may be marked {@code Down}, if that is likely enough to pause it in advance. */
@@ -113,18 +116,22 @@ final class NodeDownHold {
 
     /** Returns whether to probe the node's Docker, so that the result is known by the time its agent counts as silent. */
     static boolean needsProbe(SwarmNode node, World world) {
-        return node.isReady()
+        return node.state() != NodeState.DOWN
                 && findLastReportOfSilentAgent(node, Timing.REPORT_OVERDUE, world)
                         .isPresent()
                 && Writers.of(world).existOn(node);
     }
 
+    /**
+     * Returns the time of the last report if it is at least {@code minAge} old. A node that is still ready after the
+     * heartbeat timeout has a working Docker, so the silence of its agent then no longer counts.
+     */
     private static Optional<Timestamp> findLastReportOfSilentAgent(SwarmNode node, Duration minAge, World world) {
         return NodeFacts.agent(node, world)
                 .filter(agent -> agent.shutDownAt().isEmpty())
                 .map(KnownPeers.Peer::reportedAt)
-                .filter(at -> at.hasReachedAge(minAge, world.now())
-                        && at.isYoungerThan(Timing.HEARTBEAT_TIMEOUT, world.now()));
+                .filter(at -> at.hasReachedAge(minAge, world.now()))
+                .filter(at -> !node.isReady() || at.isYoungerThan(Timing.HEARTBEAT_TIMEOUT, world.now()));
     }
 
     /**

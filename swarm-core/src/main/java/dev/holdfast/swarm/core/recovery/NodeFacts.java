@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /** Looks up what a manager knows about a node from the Swarm, from the node's agent and from probes. */
 final class NodeFacts {
 
-    /** A successful probe shows for this long that Docker is alive. Probes are repeated every second. */
+    /** The result of a probe is valid for this long. Probes are repeated every second. */
     private static final Duration PROBE_MAX_AGE = Duration.ofSeconds(3);
 
     private NodeFacts() {}
@@ -54,10 +54,19 @@ final class NodeFacts {
 
     /** Returns whether the node's Docker has just responded on its gossip port. */
     static boolean dockerResponds(SwarmNode node, World world) {
+        return findRecentProbeResult(node, world).orElse(false);
+    }
+
+    /** Returns whether a probe of the node's gossip port has just failed, as opposed to not having finished yet. */
+    static boolean dockerFailsToRespond(SwarmNode node, World world) {
+        return !findRecentProbeResult(node, world).orElse(true);
+    }
+
+    private static Optional<Boolean> findRecentProbeResult(SwarmNode node, World world) {
         return gossipProbe(node, world)
                 .flatMap(world.queryResults()::get)
-                .filter(result -> result.value() && result.receivedAt().isYoungerThan(PROBE_MAX_AGE, world.now()))
-                .isPresent();
+                .filter(result -> result.receivedAt().isYoungerThan(PROBE_MAX_AGE, world.now()))
+                .map(result -> result.value());
     }
 
     /** Returns whether another host is the leader, and its agent is reporting. */

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Holds a node on which an old task may still be running, in the cases in which Swarm itself would not wait for it. A
@@ -24,6 +25,7 @@ import java.util.stream.Collectors;
 final class OldTasksHold {
 
     private static final Hold PAUSE = Hold.pause(HoldReason.OLD_TASKS_RUNNING);
+    private static final Hold DRAIN = Hold.drain(HoldReason.OLD_TASKS_RUNNING);
 
     private OldTasksHold() {}
 
@@ -35,7 +37,38 @@ final class OldTasksHold {
         if (!node.isCordoned()) {
             return Optional.of(PAUSE).filter(_ -> runsEvictedWriter(node, workload, world));
         }
+        if (node.isUnknown() && !node.isDrained() && hasWaitingReplacement(node, workload, world)) {
+            return Optional.of(DRAIN);
+        }
         return findForStoppingTasks(node, workload, world);
+    }
+
+    /**
+     * Returns whether a rolling update has assigned a writer's new task to the node, and the old task has not stopped.
+     * Only the leader's memory makes the new task wait, so a new leader releases it at once ({@code CheckTasks} in
+     * SwarmKit's {@code taskinit} package). An absent node would then start it beside the old task when it returns. A
+     * pause does not affect a task that is already assigned, but a drain cancels it.
+     */
+    private static boolean hasWaitingReplacement(SwarmNode node, Workload workload, World world) {
+        List<SwarmTask> tasks = workload.tasks().stream()
+                .filter(task -> task.isOn(node.id()) && task.mayRun())
+                .toList();
+        Set<String> stoppingSlots = tasks.stream()
+                .filter(task -> !task.isWanted())
+                .map(SwarmTask::serviceSlotKey)
+                .collect(Collectors.toSet());
+        Set<String> serviceIds = tasks.stream()
+                .filter(task -> task.isWanted() && stoppingSlots.contains(task.serviceSlotKey()))
+                .map(SwarmTask::serviceId)
+                .collect(Collectors.toSet());
+        return findStopFirstWriters(workload, world).anyMatch(service -> serviceIds.contains(service.id()));
+    }
+
+    /** Returns the writers whose tasks must not overlap. With start-first, the operator has chosen the overlap. */
+    private static Stream<SwarmService> findStopFirstWriters(Workload workload, World world) {
+        Writers writers = Writers.of(world);
+        return workload.services().stream()
+                .filter(service -> !service.template().startFirst() && writers.isWriter(service.id()));
     }
 
     /** Returns whether a cordoned node, or one that an operator has drained, should still wait for its old tasks. */
@@ -120,7 +153,7 @@ final class OldTasksHold {
         if (upToDate == null) {
             return Optional.of(PAUSE.until(NodeFacts.unchangedSince(node, world).plus(Timing.WRITER_STOP)));
         }
-        return Optional.of(Hold.drain(HoldReason.OLD_TASKS_RUNNING)).filter(_ -> !upToDate.containsAll(taskIds));
+        return Optional.of(DRAIN).filter(_ -> !upToDate.containsAll(taskIds));
     }
 
     /** Returns the ids of the tasks that an update could have skipped because Holdfast has paused their node. */
@@ -129,12 +162,9 @@ final class OldTasksHold {
         if (workload == null || !node.isPausedByHoldfast() || !node.isActive()) {
             return List.of();
         }
-        Set<String> serviceIds = workload.services().stream()
+        Set<String> serviceIds = findStopFirstWriters(workload, world)
                 .filter(service -> service.mode() instanceof SwarmService.Mode.Global)
-                // With start-first, the operator has chosen the overlap.
-                .filter(service -> !service.template().startFirst())
                 .map(SwarmService::id)
-                .filter(Writers.of(world)::isWriter)
                 .collect(Collectors.toSet());
         return NodeFacts.keptTasks(node, workload)
                 .filter(task -> serviceIds.contains(task.serviceId()))

@@ -428,6 +428,52 @@ class NodeReturnTest {
         assertThat(host.runSeconds(15).actionLog()).isEqualTo(actions);
     }
 
+    /** Lets the agent of host 4 fall silent, and has a new leader list the node as unknown before it was paused. */
+    private RecoveryFixture missElection() {
+        agentReports("db").runSeconds(2).builder.stopReports("a4");
+        return host.runSeconds(3).withNode(4, NodeState.UNKNOWN);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, pause host4", "true, ''"})
+    void pausesNodeAtOnceAfterAnElectionIfItsAgentAndDockerAreSilent(boolean dockerResponds, String actions) {
+        host.reachableNodes = dockerResponds ? Set.of("m2", "m3", "m4") : Set.of("m2", "m3");
+
+        assertThat(missElection().runSeconds(4).actionLog()).isEqualTo(actions);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1, false, pause host4; drain host4",
+        ServiceBuilder.GLOBAL + ", false, pause host4; drain host4",
+        "1, true, pause host4"
+    })
+    void drainsAbsentNodeOnWhichANewLeaderWouldStartAnUpdatedWriterEarly(
+            int replicas, boolean startFirst, String actions) {
+        ServiceBuilder service = database().replicas(replicas);
+        deploy(startFirst ? service.startFirst() : service);
+        assignUpdatedTask();
+
+        assertThat(missElection().runSeconds(25).actionLog()).isEqualTo(actions);
+    }
+
+    @Test
+    void doesNotDrainHealthyNodeForAnElectionDuringAnUpdate() {
+        host.reachableNodes = Set.of("m2", "m3", "m4");
+        assignUpdatedTask();
+
+        assertThat(agentReports("db").withNode(4, NodeState.UNKNOWN).runSeconds(10).actionLog())
+                .isEmpty();
+    }
+
+    private void assignUpdatedTask() {
+        host.tasks.set(1, oldTask().desired(TaskState.SHUTDOWN).build());
+        host.tasks.add(new TaskBuilder("next", "db")
+                .nodeId("m4")
+                .state(TaskState.ASSIGNED)
+                .build());
+    }
+
     @Test
     void onlyWarnsInObserveMode() {
         host.switchToObserveMode();
