@@ -47,6 +47,11 @@ public final class ChaosSoak implements Callable<Integer> {
     @CommandLine.Option(names = "--unpinned", description = "skip holdfast pin, so that only a heal protects Redis")
     private boolean unpinned;
 
+    @CommandLine.Option(
+            names = "--back-to-back",
+            description = "Wait for the alerts to be resolved only after the last episode")
+    private boolean backToBack;
+
     @CommandLine.Option(names = "--hold", description = "keep the hosts after a failure, to try a remedy")
     private boolean hold;
 
@@ -133,11 +138,12 @@ public final class ChaosSoak implements Callable<Integer> {
                 "A new cluster with Docker %s, in %s%n", cluster.engine("h1").version(), lab.folder());
         Nemesis nemesis = new Nemesis(cluster, checker);
         StringBuilder replay = new StringBuilder();
-        for (List<Step> recipe : episodes) {
+        for (int i = 0; i < episodes.size(); i++) {
+            List<Step> recipe = episodes.get(i);
             replay.append(" '").append(Step.format(recipe)).append('\'');
             cluster.note("episode " + (summary.episodes() + 1));
             Episode episode = nemesis.run(recipe);
-            Checker.Verdict verdict = checker.check(episode);
+            Checker.Verdict verdict = checker.check(episode, !backToBack || i == episodes.size() - 1);
             summary.add(episode, verdict, cluster.operationsSince(episode.begun(), ChaosCluster.HOSTS));
             System.out.printf(
                     "%-6s %2d: %s%n           %d s after the last step; out for%s%n",

@@ -85,8 +85,12 @@ final class Checker {
         Await.untilEqual("the faults", RECOVERY_LIMIT, this::findFaults, List.of());
     }
 
-    /** Watches the cluster until it has recovered and the writes can be read back, or until the time is up. */
-    Verdict check(Episode episode) {
+    /**
+     * Watches the cluster until it has recovered and the writes can be read back, or until the time is up.
+     *
+     * @param awaitResolutions whether to wait until all critical alerts so far have been resolved, too
+     */
+    Verdict check(Episode episode, boolean awaitResolutions) {
         Instant begun = episode.begun();
         Instant lastStep = episode.lastStep();
         Instant lastFaulty = lastStep;
@@ -103,7 +107,7 @@ final class Checker {
                 && !(hasPassed(STABLE, lastFaulty) && mayReadBack()));
         List<String> faults = new ArrayList<>(episode.failures());
         faults.addAll(seen);
-        if (seen.isEmpty() && cluster.testbed.tool() == FailoverTool.HOLDFAST) {
+        if (awaitResolutions && seen.isEmpty() && cluster.testbed.tool() == FailoverTool.HOLDFAST) {
             faults.addAll(awaitResolutions());
         }
         faults.addAll(new Notifications(cluster.messages).findFalseResolutions(begun, this::persisted));
@@ -114,6 +118,8 @@ final class Checker {
 
     /** Waits until exactly the leftovers have open critical alerts, and describes the difference if time runs out. */
     private List<String> awaitResolutions() {
+        // A fault may have killed a run of the cron job, whose alert only its next run resolves.
+        cluster.leftovers.runJob(engines.getFirst());
         Instant start = Instant.now();
         Set<String> due = cluster.leftovers.dueAlerts();
         while (true) {
