@@ -8,7 +8,7 @@
   <version>1.0.0-rc.1</version>
   <packaging>pom</packaging>
   <name>Holdfast</name>
-  <description>Node-local high availability for Docker Swarm hosts: VRRP and careful Swarm healing</description>
+  <description>Node-local high availability for Docker Swarm hosts: VRRP failover and quorum recovery</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -31,7 +31,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- Fixed, so that two builds of the same tree give the same bytes. -->
+    <!-- A fixed timestamp makes the build reproducible. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <archunit.version>1.5.1</archunit.version>
@@ -55,22 +55,26 @@
     <nullaway.version>0.14.4</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
-    <!-- The one that Micrometer asks for. -->
+    <!-- Must match the version that Micrometer depends on. -->
     <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
     <typesafe-config.version>1.4.10</typesafe-config.version>
 
-    <!-- Tags of tests that don't run. CONTRIBUTING.md says what each one needs. -->
+    <!-- The tags of the tests to skip. CONTRIBUTING.md explains what each tag requires. -->
     <holdfast.tests.left-out>slow,built,browser,prometheus,e2e,soak,attack</holdfast.tests.left-out>
+    <!-- ./dev test runs the lab's tests and those of the other modules side by side, in two Maven processes. -->
+    <holdfast.tests.skip-modules>${skipTests}</holdfast.tests.skip-modules>
+    <holdfast.tests.skip-lab>${skipTests}</holdfast.tests.skip-lab>
+    <skipTests>false</skipTests>
     <holdfast.tests.jvms>2</holdfast.tests.jvms>
     <holdfast.tests.options>-XX:+UseSerialGC -Xmn128m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</holdfast.tests.options>
-    <!-- The agent's own compiler. The optimizing one costs more than it saves, except in modules with long simulations. -->
+    <!-- Use only the C1 compiler, as the agent does. C2 only pays off in modules with long simulations. -->
     <holdfast.tests.compiler>-XX:TieredStopAtLevel=1</holdfast.tests.compiler>
-    <!-- Tests provoke warnings and stack traces. What a class prints goes to target/surefire-reports/CLASS-output.txt. -->
+    <!-- Tests provoke warnings and stack traces. Each class's output goes to target/surefire-reports/CLASS-output.txt. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- JaCoCo puts its agent here. -->
     <argLine/>
-    <!-- Replaying a corpus needs no instrumentation; ./dev soak switches it on. -->
+    <!-- Replaying a corpus needs no instrumentation; ./dev soak enables it. -->
     <jazzer.hooks>false</jazzer.hooks>
   </properties>
 
@@ -147,7 +151,7 @@
         <artifactId>value-annotations</artifactId>
         <version>${immutables.version}</version>
       </dependency>
-      <!-- Tools of the build. They are listed so that ./dev outdated finds them. -->
+      <!-- Build tools, listed here so that ./dev outdated checks them. -->
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_core</artifactId>
@@ -168,7 +172,7 @@
         <artifactId>wildfly-elytron-x500-cert</artifactId>
         <version>${elytron.version}</version>
       </dependency>
-      <!-- Newer than docker-java asks for: older ones have open advisories. -->
+      <!-- Newer than docker-java requires, because older versions have open security advisories. -->
       <dependency>
         <groupId>org.apache.httpcomponents.client5</groupId>
         <artifactId>httpclient5</artifactId>
@@ -301,7 +305,7 @@
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <!-- A toolchain's compiler is a process of its own, and needs the same options as Maven's. -->
+              <!-- With a toolchain, javac runs in a separate process, which needs the same JVM options as Maven. -->
               <arg>-J-XX:VMOptionsFile=${maven.multiModuleProjectDirectory}/.mvn/jvm.config</arg>
             </compilerArgs>
           </configuration>
@@ -312,14 +316,15 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>@{argLine} ${holdfast.tests.options} ${holdfast.tests.compiler}</argLine>
+            <skipTests>${holdfast.tests.skip-modules}</skipTests>
             <trimStackTrace>false</trimStackTrace>
             <!-- ./dev unpacks the lab's programs instead of installing them. -->
             <environmentVariables>
               <PATH>${maven.multiModuleProjectDirectory}/lab/target/bin:${env.PATH}:/usr/sbin:/sbin</PATH>
-              <!-- As the launcher sets it. Without a locale, Java rejects file names outside ASCII. -->
+              <!-- The launcher sets the same locale. Without a locale, Java rejects file names outside ASCII. -->
               <LANG>C.UTF-8</LANG>
             </environmentVariables>
-            <!-- Tests wait more than they compute: two classes at a time, each JVM an island. -->
+            <!-- Tests spend much of their time waiting, so two classes run at a time, in separate JVMs. -->
             <forkCount>${holdfast.tests.jvms}</forkCount>
           </configuration>
           <executions>
@@ -329,7 +334,7 @@
                 <excludedGroups>fuzz,${holdfast.tests.left-out}</excludedGroups>
               </configuration>
             </execution>
-            <!-- In a JVM of their own: Jazzer's agent instruments classes, which measuring tests must not meet. -->
+            <!-- Fuzz tests get their own JVM, because Jazzer's instrumentation would distort other tests' measurements. -->
             <execution>
               <id>fuzz</id>
               <phase>test</phase>
@@ -337,7 +342,7 @@
                 <goal>test</goal>
               </goals>
               <configuration>
-                <!-- Jazzer adds to the boot class path, with which the JVM warns unless it shares nothing. -->
+                <!-- Jazzer extends the boot class path, which causes a JVM warning unless class data sharing is off. -->
                 <argLine>-Xshare:off -XX:+EnableDynamicAgentLoading ${holdfast.tests.options}</argLine>
                 <forkCount>1</forkCount>
                 <includes>
@@ -440,7 +445,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
-            <id>analyse-main</id>
+            <id>analyze-main</id>
             <phase>verify</phase>
             <goals>
               <goal>testCompile</goal>
@@ -472,7 +477,7 @@
             </configuration>
           </execution>
           <execution>
-            <id>analyse-tests</id>
+            <id>analyze-tests</id>
             <phase>verify</phase>
             <goals>
               <goal>testCompile</goal>
@@ -501,19 +506,19 @@
   </build>
 
   <profiles>
-    <!-- Where Maven runs on an older Java, an installed JDK 25 compiles, runs the tests and makes the runtime image. -->
+    <!-- If Maven runs on an older Java, use an installed JDK 25 to compile, test and build the runtime image. -->
     <profile>
       <id>toolchain</id>
       <activation>
         <jdk>(,25)</jdk>
       </activation>
       <properties>
-        <!-- The formatter parses with the Java that runs Maven. -->
+        <!-- The formatter uses the parser of the Java that runs Maven, which is too old here. -->
         <spotless.check.skip>true</spotless.check.skip>
       </properties>
       <build>
         <plugins>
-          <!-- Says how to install a JDK 25. It does not fail, because the next plugin looks in more places. -->
+          <!-- Prints how to install a JDK 25 if none is found. It does not fail, because the next plugin looks in more places. -->
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>
@@ -532,7 +537,7 @@
               </execution>
             </executions>
           </plugin>
-          <!-- Its goal synchronizes its one cache, but is not marked thread-safe. .mvn/jvm.config turns that warning off. -->
+          <!-- This goal is thread-safe but not marked as such, so .mvn/jvm.config silences Maven's warning. -->
           <plugin>
             <artifactId>maven-toolchains-plugin</artifactId>
             <version>3.3.0</version>
@@ -550,7 +555,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- All tests that need no root, and what they cover. -->
+    <!-- Runs all tests that do not need root, and measures their coverage. -->
     <profile>
       <id>coverage</id>
       <properties>
@@ -579,7 +584,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Also the tests that need root and real peers, which ./dev test installs. Coverage would distort their timing. -->
+    <!-- Adds the tests that need root and the programs that ./dev test installs. Coverage would distort their timing. -->
     <profile>
       <id>e2e</id>
       <properties>

@@ -36,9 +36,9 @@
   </dependencies>
 
   <properties>
-    <!-- The built image whose agents the end-to-end tests start; ./dev build makes it. -->
+    <!-- The runtime image that the end-to-end tests run. ./dev build creates it. -->
     <holdfast.home>${project.basedir}/../agent/target/holdfast</holdfast.home>
-    <!-- Classes run beside each other in one JVM here, see junit-platform.properties. -->
+    <!-- Test classes run concurrently in a single JVM; see junit-platform.properties. -->
     <holdfast.tests.jvms>1</holdfast.tests.jvms>
   </properties>
 
@@ -47,6 +47,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <skipTests>${holdfast.tests.skip-lab}</skipTests>
           <systemPropertyVariables>
             <holdfast.home>${holdfast.home}</holdfast.home>
           </systemPropertyVariables>
@@ -56,7 +57,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>what-the-demo-needs</id>
+            <id>runtime-libraries</id>
             <phase>package</phase>
             <goals>
               <goal>copy-dependencies</goal>
