@@ -230,8 +230,8 @@ public final class Agent {
                 this::competingMasters,
                 (agent, address) -> firewallProbes.measureOverlay(agent, address, otherAgents()));
         this.cluster = new ClusterVrrpBridge(
-                engine, config, () -> Path.of(configStatus.file()), swarm::healer, serviceAddresses, stateDir);
-        this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, this::handlePeerRequest, cluster);
+                engine, config, () -> Path.of(configStatus.file()), swarm::reconciler, serviceAddresses, stateDir);
+        this.peers = new PeerChannelWiring(mastership::isMaster, swarm::reconciler, this::handlePeerRequest, cluster);
         this.maintenance = new Maintenance(stateDir, cluster, engine, peers, swarm, history::recordMaintenance);
         this.settings = new ClusterSettings(config, cluster.membership(), peers, effective -> {
             alerts.apply(effective.alerts());
@@ -567,7 +567,7 @@ public final class Agent {
 
     /** Returns whether this host need not become MASTER to heal, because another has a Swarm leader or can heal. */
     private boolean canLeaveHealingToOthers() {
-        return swarm.healer()
+        return swarm.reconciler()
                 .map(Reconciler::world)
                 .filter(world -> MastershipAdvice.canLeaveHealingToOthers(world))
                 .isPresent();
@@ -580,7 +580,7 @@ public final class Agent {
 
     /** Returns whether this host, which has no Swarm leader, should leave the addresses with their MASTER. */
     private boolean shouldNotPreempt() {
-        return swarm.healer()
+        return swarm.reconciler()
                 .map(Reconciler::world)
                 .filter(MastershipAdvice::shouldNotPreempt)
                 .isPresent();
@@ -602,7 +602,7 @@ public final class Agent {
             case PeerRequest.Status status -> statusService.handleStatusRequest(status);
             case PeerRequest.Notes notes -> history.handleSync(notes);
             case PeerRequest.Probe probe -> firewallProbes.answer(probe);
-            default -> swarm.healer().isPresent() ? swarm.answer(from, request) : PeerReply.refused(Reason.DISABLED);
+            default -> swarm.reconciler().isPresent() ? swarm.answer(from, request) : PeerReply.refused(Reason.DISABLED);
         };
     }
 
@@ -729,19 +729,19 @@ public final class Agent {
             hooks.onTransition(transition);
             notifyFifo.publish(transition);
         }
-        swarm.healer().ifPresent(Reconciler::wake);
+        swarm.reconciler().ifPresent(Reconciler::wake);
         stateMayHaveChanged();
     }
 
     private Optional<Integer> overlayPort() {
-        return swarm.healer().flatMap(healer -> healer.world().addressTracking().overlayPort());
+        return swarm.reconciler().flatMap(healer -> healer.world().addressTracking().overlayPort());
     }
 
     /** Updates the addresses that follow Swarm services, and publishes the healer's report to the other agents. */
     private void onAddressesAssessed(AddressTracking latest) {
         serviceAddresses
                 .update(latest)
-                .ifPresent(observation -> swarm.healer().ifPresent(reconciler -> reconciler.submit(observation)));
+                .ifPresent(observation -> swarm.reconciler().ifPresent(reconciler -> reconciler.submit(observation)));
         peers.publish(latest.report());
     }
 

@@ -35,17 +35,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes virtual addresses follow the services behind them, by connecting the Swarm reconciler to the VRRP engine.
- * In each round, the reconciler rates how well this host can serve each address. This class applies that {@link
- * Fitness} to the address's VRRP instance, carries out requested hand-overs, and reports the VRRP states back. It
- * makes no decisions itself. There are two kinds of instances:
+ * Makes each VIP follow the services behind it, by connecting the Swarm reconciler to the VRRP engine. In each round,
+ * the reconciler rates how well this host can serve each VIP. This class applies that {@link Fitness} to the VIP's VRRP
+ * instance, performs the requested handovers, and reports the VRRP states back. It makes no decisions itself. There are
+ * two kinds of instances:
  *
  * <ul>
- *   <li>A <em>service router</em> is generated for an address that containers claim by a label. It has the lowest
- *       priority while another host serves better (OUTDONE), and is in FAULT while no local container is known to
- *       serve (UNPROVEN, UNFIT).
- *   <li>A <em>configured</em> instance comes from the configuration file. Its fitness goes to {@link Trackers},
- *       which combines it with the instance's health checks.
+ *   <li>A <em>service router</em> is generated for a service VIP, which containers claim with a label. It has the
+ *       lowest priority while another host is better able to serve the VIP (OUTDONE), and is in FAULT while no local
+ *       container is known to be ready (UNPROVEN, UNFIT).
+ *   <li>A <em>configured</em> instance comes from the configuration file. Its fitness goes to {@link Trackers}, which
+ *       combines it with the instance's health checks.
  * </ul>
  *
  * <p>This object's lock guards all mutable fields.
@@ -58,8 +58,8 @@ public final class AddressFollower {
     private final Function<InstanceSpec, VrrpState> states;
     private final VrrpEngineApi engine;
     /**
-     * The addresses that this host has handed over because it could not serve them. Their instances are allowed to
-     * preempt again once the host is fit.
+     * The VIPs that this host has handed over because it could not serve them. Their instances may preempt again once
+     * the host is fit.
      */
     private final Set<String> handedOver = new HashSet<>();
 
@@ -68,10 +68,10 @@ public final class AddressFollower {
     private boolean maintenance;
     private List<ManagedAddress> managedAddresses = List.of();
 
-    /** The ratings of the latest round, by virtual address. */
+    /** The ratings of the latest round, by VIP. */
     private Map<String, Assessment> assessments = Map.of();
 
-    /** A virtual address and its VRRP instance. The instance is empty if this host cannot run one for the address. */
+    /** A VIP and its VRRP instance. The instance is empty if this host cannot run one for the address. */
     private record ManagedAddress(String address, AddressReport.Kind kind, Optional<InstanceSpec> instance) {}
 
     public AddressFollower(Trackers trackers, Function<InstanceSpec, VrrpState> states, VrrpEngineApi engine) {
@@ -80,14 +80,14 @@ public final class AddressFollower {
         this.engine = engine;
     }
 
-    /** Sets this host's network interfaces. The caller must have removed the virtual addresses from them. */
+    /** Sets this host's network interfaces. The caller must have removed the VIPs from them. */
     public synchronized void setInterfaces(List<InterfaceInfo> current) {
         interfaces = current;
     }
 
     /**
-     * Rebuilds the list of managed addresses. Must be called right after the VRRP engine was reconfigured, because a
-     * new {@linkplain ServiceRouters service router} has to be in FAULT before its first election ends.
+     * Rebuilds the list of managed VIPs. Must be called right after the VRRP engine was reconfigured, because a new
+     * {@linkplain ServiceRouters service router} has to be in FAULT before its first election ends.
      */
     public synchronized void onConfigApplied(
             HoldfastConfig config, List<InstanceSpec> serviceRouters, List<AllowedAddress> serviceVips) {
@@ -98,7 +98,7 @@ public final class AddressFollower {
         publishPriorities();
     }
 
-    /** Lists the addresses that containers may claim, and one address of each other instance that tracks the Swarm. */
+    /** Lists the service VIPs, followed by one VIP of each other instance that tracks the Swarm. */
     private static List<ManagedAddress> listAddresses(
             HoldfastConfig config, List<InstanceSpec> serviceRouters, List<AllowedAddress> serviceVips) {
         // An address owner (priority 255) is left out, because its priority cannot be lowered.
@@ -116,7 +116,7 @@ public final class AddressFollower {
         for (InstanceSpec spec : swarmTrackingInstances) {
             boolean alreadyAdded =
                     addresses.stream().anyMatch(managed -> managed.instance().equals(Optional.of(spec)));
-            // Instance names may differ between hosts, so the lowest address identifies an instance.
+            // Instance names may differ between hosts, so the lowest VIP identifies an instance.
             Optional<String> address = lowestAddress(spec);
             if (!alreadyAdded && address.isPresent() && addresses.size() < AddressReport.MAX_ADDRESSES) {
                 addresses.add(new ManagedAddress(address.get(), AddressReport.Kind.CONFIGURED, Optional.of(spec)));
@@ -125,10 +125,7 @@ public final class AddressFollower {
         return addresses;
     }
 
-    /**
-     * Pairs an address that containers may claim with its instance. If that is a configured one, the address is
-     * SHARED.
-     */
+    /** Pairs a service VIP with its instance. The VIP counts as SHARED if it belongs to a configured instance. */
     private static ManagedAddress withInstance(String address, List<InstanceSpec> candidates) {
         for (InstanceSpec spec : candidates) {
             if (ServiceRouters.hasAddress(spec, IpAddress.parse(address))) {
@@ -185,7 +182,7 @@ public final class AddressFollower {
         return upToDate ? Optional.empty() : localName.map(name -> new Observation.RoutersChanged(name, routers));
     }
 
-    /** Hands the address over if the reconciler requests it, and allows preemption again once this host is fit. */
+    /** Hands the VIP over if the reconciler requests it, and allows preemption again once this host is fit. */
     private void applyHandOver(String address, String instance, Optional<Assessment> previous, Assessment current) {
         if (requestsNewHandOver(previous, current)) {
             handedOver.add(address);
@@ -196,14 +193,14 @@ public final class AddressFollower {
         }
     }
 
-    /** The reconciler requests a hand-over by setting a new {@link Assessment#lastHandOver} time. */
+    /** The reconciler requests a handover by setting a new {@link Assessment#lastHandOver} time. */
     private static boolean requestsNewHandOver(Optional<Assessment> previous, Assessment current) {
         return current.lastHandOver().isPresent()
                 && (previous.isEmpty()
                         || !current.lastHandOver().equals(previous.get().lastHandOver()));
     }
 
-    /** Logs when another host starts or stops being the better choice for an address. */
+    /** Logs when another host starts or stops being the better choice for a VIP. */
     private static void logFitnessChange(String instance, Optional<Assessment> previous, Assessment current) {
         boolean wasOutdone = previous.isPresent() && previous.get().fitness() == Fitness.OUTDONE;
         if (wasOutdone || current.fitness() == Fitness.OUTDONE) {
@@ -212,7 +209,7 @@ public final class AddressFollower {
         }
     }
 
-    /** Keeps all routers of this host in FAULT, or lets them take part again. */
+    /** Enters maintenance mode, which keeps all VRRP instances of this host in FAULT, or leaves it. */
     public synchronized void setMaintenance(boolean on) {
         maintenance = on;
         trackers.setMaintenance(on);
@@ -231,7 +228,7 @@ public final class AddressFollower {
                 var _ = engine.track(
                         spec.name(), servicePriority(spec, maintenance ? Fitness.UNFIT : fitness(managed)));
             } else {
-                // An instance can have several addresses. Fitness is ordered from best to worst.
+                // An instance can have several VIPs. Fitness is ordered from best to worst.
                 worstFitnessByInstance.merge(
                         spec.name(), fitness(managed), BinaryOperator.maxBy(Comparator.<Fitness>naturalOrder()));
             }
@@ -256,8 +253,9 @@ public final class AddressFollower {
 
     /**
      * Returns the address at which other hosts probe this host's published ports. It is on the interface where the
-     * clients of the virtual address arrive. IPv4 is preferred, because docker-proxy accepts IPv6 connections even
-     * if the container's process is dead.
+     * clients of the VIP arrive. IPv4 is preferred, because Docker forwards IPv6 connections through docker-proxy,
+     * which accepts a connection before it dials the container ({@code TCPProxy.Run} in Moby). An IPv6 probe would
+     * therefore succeed even if the container's process is dead.
      */
     static Optional<IpAddress> hostAddress(IpAddress virtual, String vrrpInterface, List<InterfaceInfo> interfaces) {
         Predicate<InterfaceInfo> isVrrpInterface = nic -> nic.name().equals(vrrpInterface);

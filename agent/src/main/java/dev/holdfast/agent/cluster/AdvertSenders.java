@@ -17,8 +17,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Reads from the VRRP engine which other hosts send adverts. Agents may run on those hosts, so peer discovery tries
- * their addresses.
+ * Reads from the VRRP engine which other hosts send advertisements. Agents may run on those hosts, so peer discovery
+ * tries their addresses.
  */
 public final class AdvertSenders {
     private final VrrpEngineApi engine;
@@ -34,9 +34,9 @@ public final class AdvertSenders {
         return collect(instance -> instance.state() == VrrpState.BACKUP ? instance.masterAddress() : Optional.empty());
     }
 
-    /** Returns the latest senders of adverts that were signed with the cluster's token. */
+    /** Returns the latest senders of advertisements that were signed with the cluster token. */
     Set<InetAddress> signers(List<InstanceSpec> configuredInstances) {
-        // A signature with an instance's own key does not show that the sender has the cluster's token.
+        // A signature with an instance's own key does not show that the sender has the cluster token.
         Set<String> withOwnKeys = configuredInstances.stream()
                 .filter(spec -> spec.hmac().isPresent())
                 .map(InstanceSpec::name)

@@ -42,11 +42,11 @@ import org.slf4j.LoggerFactory;
  * Connects this host's VRRP engine to the cluster's {@link MemberList}, in both directions.
  *
  * <ul>
- *   <li>It configures the engine from the configuration file and the list. The list contributes unicast peers, advert
- *       signing and the service VIPs: the virtual addresses that services are allowed to claim. {@link ServiceRouters}
+ *   <li>It configures the engine from the configuration file and the list. The list contributes unicast peers,
+ *       advertisement signing and the service VIPs: the VIPs that services are allowed to claim. {@link ServiceRouters}
  *       generates the VRRP instances for those.
  *   <li>As the {@link LocalMember}, it gives {@link PeerMessenger} this host's entry for the list, the senders of
- *       adverts, and the settings that this host shares.
+ *       advertisements, and the settings that this host shares.
  * </ul>
  *
  * <p>The agent calls {@link #apply} at startup and at each reload. The messenger's thread calls
@@ -59,7 +59,7 @@ public final class ClusterVrrpBridge implements LocalMember {
 
     private final VrrpEngineApi engine;
     private final Supplier<Path> configFile;
-    private final Supplier<Optional<Reconciler>> healer;
+    private final Supplier<Optional<Reconciler>> reconciler;
     private final AddressFollower addressFollower;
     private final Membership membership;
     private final AdvertSenders advertSenders;
@@ -69,7 +69,9 @@ public final class ClusterVrrpBridge implements LocalMember {
     /** True between {@link #apply} and {@link #stop}. */
     private boolean running;
 
-    /** The list that the engine reflects. It stays behind if reconfiguring fails, so the next call retries. */
+    /**
+     * The member list that was last applied to the engine. It is unchanged after a failure, so the next call retries.
+     */
     private MemberList appliedList = MemberList.EMPTY;
     /** The VRRP setup in use, without service routers. It is null before the first apply. */
     private @Nullable EngineSpec appliedSpec;
@@ -78,13 +80,13 @@ public final class ClusterVrrpBridge implements LocalMember {
      * Creates the bridge with an empty member list. The VRRP engine is not configured until {@link #apply}.
      *
      * @param configFile supplies the path of the configuration file
-     * @param healer supplies the Swarm reconciler, or empty while Swarm support is disabled
+     * @param reconciler supplies the Swarm reconciler, or empty while Swarm support is disabled
      */
     public ClusterVrrpBridge(
             VrrpEngineApi engine,
             HoldfastConfig config,
             Supplier<Path> configFile,
-            Supplier<Optional<Reconciler>> healer,
+            Supplier<Optional<Reconciler>> reconciler,
             AddressFollower addressFollower,
             Path stateDir) {
         this.addressFollower = addressFollower;
@@ -92,7 +94,7 @@ public final class ClusterVrrpBridge implements LocalMember {
         this.advertSenders = new AdvertSenders(engine, ENGINE_TIMEOUT);
         this.config = config;
         this.configFile = configFile;
-        this.healer = healer;
+        this.reconciler = reconciler;
         this.membership = new Membership(() -> StateFolder.in(stateDir));
     }
 
@@ -125,7 +127,7 @@ public final class ClusterVrrpBridge implements LocalMember {
     }
 
     /**
-     * Returns the instances that must wait for tracker results before they start. In maintenance all of them wait,
+     * Returns the instances that must wait for tracker results before they start. In maintenance mode all of them wait,
      * because an address owner (priority 255) would otherwise become MASTER immediately.
      */
     private Set<String> trackedInstances(HoldfastConfig newConfig) {
@@ -134,13 +136,13 @@ public final class ClusterVrrpBridge implements LocalMember {
                 : newConfig.vrrp().trackedInstances();
     }
 
-    /** Keeps all routers in FAULT, or lets them take part again, and records that in the member list. */
+    /** Enters or leaves maintenance mode, and records the change in the member list. */
     synchronized void setMaintenance(boolean on) {
         maintenance = on;
         addressFollower.setMaintenance(on);
         membership.setMaintenance(on);
         if (!on && running) {
-            // After a hand-over, a router does not preempt until its configuration is applied again.
+            // After a handover, a router does not preempt until its configuration is applied again.
             apply(config, ENGINE_TIMEOUT);
         }
     }
@@ -170,7 +172,8 @@ public final class ClusterVrrpBridge implements LocalMember {
         List<InetAddress> extraAddresses = new ArrayList<>();
         swarmNodeAddress().ifPresent(extraAddresses::add);
         extraAddresses.addAll(new PermanentAddresses(config, list).retainedAddresses(interfaces));
-        // Report what the engine really does: once all members report that they sign, unsigned adverts are rejected.
+        // Report the stage that the engine is really using, because unsigned advertisements are rejected as soon as all
+        // members report that they sign.
         boolean signsAdverts = ClusterAdverts.signingStage(config.peers(), appliedList) != MemberList.Signing.OFF;
         return ClusterAdverts.describeLocalHost(config, interfaces, extraAddresses, signsAdverts);
     }
@@ -184,8 +187,8 @@ public final class ClusterVrrpBridge implements LocalMember {
     }
 
     private Optional<InetAddress> swarmNodeAddress() {
-        return healer.get()
-                .flatMap(reconciler -> reconciler.world().docker().snapshot())
+        return reconciler.get()
+                .flatMap(running -> running.world().docker().snapshot())
                 .flatMap(SwarmSnapshot::nodeAddress)
                 .flatMap(address -> Endpoint.parse(address, Endpoint.SWARM_PORT))
                 .flatMap(Endpoint::address);
@@ -193,7 +196,7 @@ public final class ClusterVrrpBridge implements LocalMember {
 
     @Override
     public void onPeerAddressReportChanged() {
-        healer.get().ifPresent(Reconciler::wake);
+        reconciler.get().ifPresent(Reconciler::wake);
     }
 
     @Override

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements {@code holdfast maintenance on|off}. A host in maintenance hands its virtual addresses over and
- * keeps its VRRP instances in FAULT. A marker file in the state folder preserves the mode across a reboot.
+ * Implements {@code holdfast maintenance on|off}. A host in maintenance mode hands over its VIPs and keeps its VRRP
+ * instances in FAULT. A marker file in the state directory preserves the mode across a reboot.
  */
 public final class Maintenance {
     private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
@@ -37,8 +37,8 @@ public final class Maintenance {
     /**
      * The arguments of {@code holdfast maintenance}.
      *
-     * @param on whether to enter or to leave maintenance
-     * @param force whether to release the addresses even if no other host takes them over
+     * @param on whether to enter or to leave maintenance mode
+     * @param force whether to release the VIPs even if no other host takes them over
      */
     public record Request(boolean on, boolean force) {}
 
@@ -77,7 +77,8 @@ public final class Maintenance {
     }
 
     /**
-     * Enters or leaves maintenance. The other hosts are notified before this returns, because a shutdown may follow.
+     * Enters or leaves maintenance mode. The other hosts are notified before this returns, because a shutdown may
+     * follow.
      */
     public synchronized Response set(Request request) throws ControlException {
         if (request.on()) {
@@ -94,7 +95,10 @@ public final class Maintenance {
         return new Response(saved);
     }
 
-    /** A failure does not stop the command, because a broken disk is a common reason for maintenance. */
+    /**
+     * Saves the mode, and returns whether that worked. A failure does not abort the command, because a broken disk is a
+     * common reason for maintenance.
+     */
     private boolean trySave(boolean enabled) {
         try {
             if (enabled) {
@@ -109,7 +113,7 @@ public final class Maintenance {
     }
 
     private void handOver(boolean force) throws ControlException {
-        List<String> servedOnlyHere = swarm.healer()
+        List<String> servedOnlyHere = swarm.reconciler()
                 .map(Reconciler::world)
                 .map(AddressPolicy::servedOnlyHere)
                 .orElse(List.of());

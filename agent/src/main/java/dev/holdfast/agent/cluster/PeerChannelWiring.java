@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class PeerChannelWiring implements AutoCloseable {
     private final SwarmAddresses swarmAddresses = new SwarmAddresses();
     private final BooleanSupplier isMaster;
-    private final Supplier<Optional<Reconciler>> healer;
+    private final Supplier<Optional<Reconciler>> reconciler;
     private final PeerMessenger messenger;
     private final Membership membership;
     private volatile String localName = "";
@@ -47,18 +47,18 @@ public final class PeerChannelWiring implements AutoCloseable {
      * Creates the messenger. Its channel stays closed until the first {@link #apply}.
      *
      * @param isMaster supplies whether this host is MASTER of any VRRP instance
-     * @param healer supplies the Swarm reconciler, or empty while Swarm support is disabled
+     * @param reconciler supplies the Swarm reconciler, or empty while Swarm support is disabled
      * @param requestHandler handles requests about the Swarm, the status and test packets
      * @param host provides the member list
      */
     public PeerChannelWiring(
             BooleanSupplier isMaster,
-            Supplier<Optional<Reconciler>> healer,
+            Supplier<Optional<Reconciler>> reconciler,
             PeerRequestHandler requestHandler,
             ClusterVrrpBridge host) {
         this.membership = host.membership();
         this.isMaster = isMaster;
-        this.healer = healer;
+        this.reconciler = reconciler;
 
         this.messenger = new PeerMessenger(
                 new PeerRequestRouter(
@@ -85,19 +85,19 @@ public final class PeerChannelWiring implements AutoCloseable {
         return messenger;
     }
 
-    /** Reports a requested hand-over; see {@link PeerMessenger#announceHandOver}. */
+    /** Tells the other agents that a handover was planned; see {@link PeerMessenger#announceHandOver}. */
     public void announceHandOver() {
         messenger.announceHandOver();
     }
 
-    /** Reports the end of maintenance. */
+    /** Tells the other agents that this host has left maintenance mode. */
     public void announceBackInService() {
         messenger.announceBackInService();
     }
 
     /**
-     * Sends this agent's report immediately if its {@link AddressReport} has changed. A virtual address may have to
-     * move, and its clients get no service until then.
+     * Sends this agent's report immediately if its {@link AddressReport} has changed. A VIP may have to move, and its
+     * clients get no service until then.
      */
     public void publish(AddressReport current) {
         if (!current.equals(published)) {
@@ -116,17 +116,20 @@ public final class PeerChannelWiring implements AutoCloseable {
     }
 
     private Optional<World> world() {
-        return healer.get().map(Reconciler::world);
+        return reconciler.get().map(Reconciler::world);
     }
 
     private AgentReport localReport() {
-        return healer.get()
+        return reconciler.get()
                 .map(Reconciler::recentWorld)
                 .map(this::reportOf)
                 .orElseGet(() -> AgentReportFactory.withoutSwarm(localName, isMaster.getAsBoolean()));
     }
 
-    /** One report serves all peers until the world changes. */
+    /**
+     * Returns the report for a {@link World}. The report is cached, so that all peers share one until the world
+     * changes.
+     */
     @SuppressWarnings("ReferenceEquality")
     private AgentReport reportOf(World world) {
         Map.Entry<World, AgentReport> last = lastReport;

@@ -14,11 +14,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Finds the addresses that belong to this host itself, as opposed to the virtual addresses (VIPs) that move between
- * hosts. {@link ClusterVrrpBridge} publishes them in the member list, so that the other agents can connect.
+ * Finds the addresses that belong to this host itself, as opposed to the VIPs, which move between hosts.
+ * {@link ClusterVrrpBridge} publishes them in the member list, so that the other agents can connect.
  */
 record PermanentAddresses(HoldfastConfig config, MemberList list) {
-    /** Lists this host's network interfaces, without the virtual addresses that it currently holds. */
+    /** Lists this host's network interfaces, without the VIPs that it currently owns. */
     List<InterfaceInfo> scanInterfaces() {
         Set<InetAddress> configuredVips =
                 ClusterAdverts.virtualAddresses(config.vrrp().specs());

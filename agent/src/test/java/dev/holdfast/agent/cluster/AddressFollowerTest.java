@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests which of a host's own addresses the other hosts probe to check the services behind a virtual address. */
+/** Tests which of a host's own addresses the other hosts probe to check the services behind a VIP. */
 class AddressFollowerTest {
     private static final List<InterfaceInfo> INTERFACES = List.of(
             networkInterface("wg0", "100.64.0.1/10"),

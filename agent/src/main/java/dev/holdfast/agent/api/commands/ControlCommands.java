@@ -7,7 +7,7 @@ import dev.holdfast.agent.cluster.Maintenance;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
 import dev.holdfast.agent.cluster.peers.Membership;
-import dev.holdfast.agent.cluster.survey.ServiceAddressAllocator;
+import dev.holdfast.agent.cluster.survey.ServiceVipAllocator;
 import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
@@ -85,10 +85,10 @@ public final class ControlCommands {
         Map<String, ControlServer.Handler> commands = new HashMap<>();
         commands.put(
                 "heal-preview",
-                _ -> HealNow.Preview.of(swarm.requireHealer().healRequests().preview()));
+                _ -> HealNow.Preview.of(swarm.requireReconciler().healRequests().preview()));
         commands.put(
                 "heal-now",
-                _ -> HealNow.Outcome.healAndWait(swarm.requireHealer().healRequests()));
+                _ -> HealNow.Outcome.healAndWait(swarm.requireReconciler().healRequests()));
         commands.putAll(new DroppedHandler(swarm).handlers());
         commands.putAll(new PinHandler(swarm).handlers());
         commands.put("status", _ -> requireStatus(statusService.localReport()));
@@ -140,7 +140,7 @@ public final class ControlCommands {
             Membership members = peers.membership();
             members.allow(
                     address.toInetAddress(),
-                    ServiceAddressAllocator.allocateRouterId(address, config.get(), members.list()));
+                    ServiceVipAllocator.allocateRouterId(address, config.get(), members.list()));
             return new ControlServer.Empty();
         }));
         commands.put("address-remove", Handler.of(AddressRequest.class, request -> {
@@ -165,7 +165,7 @@ public final class ControlCommands {
             throw new ControlException("a prediction requires the other agents, but this host has"
                     + " no cluster token. For details, run: holdfast status");
         }
-        Optional<Placements> placements = swarm.healer().flatMap(ControlCommands::fetchPlacements);
+        Optional<Placements> placements = swarm.reconciler().flatMap(ControlCommands::fetchPlacements);
         ClusterReport cluster = requireStatus(monitor.refresh());
         // A cluster report lists this host first.
         String localAgent = cluster.agents().getFirst().name();

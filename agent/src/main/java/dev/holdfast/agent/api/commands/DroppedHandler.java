@@ -47,6 +47,6 @@ public record DroppedHandler(SwarmSupervisor swarm) {
     }
 
     private DroppedChanges requireDroppedChanges() throws ControlException {
-        return swarm.requireHealer().droppedChanges();
+        return swarm.requireReconciler().droppedChanges();
     }
 }

@@ -41,7 +41,7 @@ public record PinHandler(SwarmSupervisor swarm) {
     Map<String, ControlServer.Handler> handlers() {
         return Map.of(
                 "pin-list",
-                _ -> new ListResponse(list(swarm.requireHealer())),
+                _ -> new ListResponse(list(swarm.requireReconciler())),
                 "pin",
                 ControlServer.Handler.of(Request.class, this::pin));
     }
@@ -63,7 +63,7 @@ public record PinHandler(SwarmSupervisor swarm) {
 
     /** Lists the services again first, because the service may have moved while the user was reading the question. */
     private ControlServer.Empty pin(Request request) throws ControlException {
-        Reconciler reconciler = swarm.requireHealer();
+        Reconciler reconciler = swarm.requireReconciler();
         PinCandidate service = list(reconciler).stream()
                 .filter(candidate ->
                         candidate.pin().isPresent() && Request.of(candidate).equals(request))

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Forwards the healer's events to the rest of the agent: the Swarm's state to the health trackers, and the ratings
- * of service addresses and the ended actions to the given consumers.
+ * Forwards the reconciler's events to the rest of the agent. Swarm snapshots go to the trackers, while VIP ratings and
+ * finished actions go to the given consumers.
  */
 public final class HealEventForwarder implements HealListener {
 
@@ -43,8 +43,8 @@ public final class HealEventForwarder implements HealListener {
     @Override
     public void onRoundCompleted(Round round) {
         Optional<SwarmSnapshot> snapshot = round.world().docker().snapshot();
-        // After --force-new-cluster, the healer disrupts Docker on purpose, for example by restarting it. Hide that
-        // from the trackers, so that the host keeps its virtual address.
+        // A forced recovery disrupts Docker on purpose, for example by restarting it. Hide that from the trackers, so
+        // that this host keeps its VIP.
         if (snapshot.isPresent() && !Recovery.shouldKeepVip(round.world())) {
             latestSnapshot.update(
                     snapshot.get(), round.world().persistentState().everInSwarm());

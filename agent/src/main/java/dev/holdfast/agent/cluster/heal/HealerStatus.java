@@ -10,11 +10,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A snapshot of the Swarm healer, for the status and the metrics.
+ * A snapshot of self-healing, for the status and the metrics.
  *
- * @param round a fresh evaluation of all healing rules, made for this snapshot without acting on it
+ * @param round a fresh evaluation of all rules, made for this snapshot without acting on it
  * @param operationCounts the numbers of operations in the journal, by action and result
- * @param refusals how often the healer has refused to act since the agent started, by reason
+ * @param refusals how often the reconciler has refused to act since the agent started, by reason
  */
 public record HealerStatus(Round round, Map<Journal.Outcome, Long> operationCounts, Map<Reason, Long> refusals) {
     /** Returns the numbers of successful and of failed runs of an action. */

@@ -34,9 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the healing operations that go to the operating system instead of Docker's API: restarting the
- * Docker daemon, resetting stalled TCP connections, removing network links, and starting the
- * {@link PinWatchdogProcess}.
+ * Performs the self-healing operations that go to the operating system instead of Docker's API: restarting the Docker
+ * daemon, resetting stalled TCP connections, removing network links, and starting the {@link PinWatchdogProcess}.
  */
 public final class LinuxHostGateway implements HostGateway {
 
@@ -121,8 +120,15 @@ public final class LinuxHostGateway implements HostGateway {
     }
 
     /**
-     * A port of the mesh always leads into another network namespace. One in host mode may end here at docker-proxy,
-     * which differs from the placeholder in that it accepts the waiting connections.
+     * Detects that Docker's firewall rules for a published port are missing. Docker reserves each ingress port with a
+     * placeholder socket that never accepts a connection ({@code plumbIngressPortsProxy} in Moby), and relies on
+     * firewall rules to divert the traffic. Without those rules, the kernel still completes the handshake, so the port
+     * looks open although clients hang.
+     *
+     * <p>This method connects to the port and checks whether the server end of the connection is in this network
+     * namespace. For an ingress port, that is enough, because a working one always leads into another namespace. A
+     * host-mode port may legitimately end here, at docker-proxy. But docker-proxy accepts its connections, so such a
+     * port only counts while connections are waiting in its backlog.
      */
     @Override
     public boolean endsAtPlaceholder(Endpoint local, boolean inMesh) {
@@ -135,7 +141,8 @@ public final class LinuxHostGateway implements HostGateway {
                 return TcpConnections.hasServerEnd(server, (InetSocketAddress) socket.getLocalSocketAddress());
             }
         } catch (IOException | SystemCallException e) {
-            // That includes a time-out: a backlog may be days old, and a lost host delays connections too.
+            // A timeout is no evidence of the placeholder: its backlog may have been full for days, and a connection
+            // that the routing mesh forwards to a failed host times out too.
             LOG.debug("Swarm: {}", e.getMessage());
             return false;
         }

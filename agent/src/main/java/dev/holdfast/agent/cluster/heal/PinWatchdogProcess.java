@@ -28,10 +28,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Runs a {@link PinWatchdog} in a child JVM, which outlives an agent that crashes during a force.
+ * Runs a {@link PinWatchdog} in a child JVM, which outlives an agent that crashes during a forced recovery.
  *
- * <p>{@link #main} is the child's side, and an instance is the agent's handle. The child writes one byte when it
- * is ready and then reads the pins as JSON from stdin. It exits if stdin closes without any input.
+ * <p>{@link #main} is the child's side, and an instance is the agent's handle. The child writes one byte when it is
+ * ready and then reads the pins as JSON from stdin. It exits if stdin closes without any input.
  */
 final class PinWatchdogProcess implements HostGateway.Watchdog {
 

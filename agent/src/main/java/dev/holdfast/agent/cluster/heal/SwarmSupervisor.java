@@ -50,9 +50,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the lifecycle of the {@link SwarmHealer}, and wires it to Docker and to this host. A reload
- * reconfigures the healer, restarts it if the Docker daemon's address has changed, or stops it if Swarm support
- * was disabled.
+ * Manages the lifecycle of the {@link SwarmHealer}, and wires it to Docker and to this host. A reload reconfigures it,
+ * restarts it if the Docker daemon's address has changed, or stops it if Swarm support was disabled.
  */
 public final class SwarmSupervisor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmSupervisor.class);
@@ -65,7 +64,7 @@ public final class SwarmSupervisor implements AutoCloseable {
     private final Supplier<List<InetAddress>> competingMasters;
     private final BiFunction<String, String, OverlayOutcome> overlayProbe;
 
-    /** The current healer, or null if none runs. It is written under the lock, and read without it. */
+    /** The running {@link SwarmHealer}, or null if there is none. It is written under the lock, and read without it. */
     private volatile @Nullable Running running;
 
     private record Running(URI dockerHost, SwarmHealer healer) {}
@@ -75,8 +74,9 @@ public final class SwarmSupervisor implements AutoCloseable {
      *
      * @param listener receives the results of each reconciliation round
      * @param requestListener receives the duration of each request to Docker
-     * @param peers supplies access to the other agents each time the healer starts
-     * @param competingMasters supplies the addresses of other routers that send VRRP adverts while this host is MASTER
+     * @param peers supplies access to the other agents each time self-healing starts
+     * @param competingMasters supplies the addresses of other routers that send VRRP advertisements while this host is
+     *     MASTER
      * @param overlayProbe implements {@link HostGateway#probeOverlay}
      */
     public SwarmSupervisor(
@@ -96,7 +96,7 @@ public final class SwarmSupervisor implements AutoCloseable {
         this.peers = peers;
     }
 
-    /** Starts, reconfigures or stops the healer to match the configuration. */
+    /** Starts, reconfigures or stops self-healing to match the configuration. */
     public synchronized void apply(SwarmConfig config) {
         Running current = running;
         if (current != null && current.dockerHost().equals(config.dockerHost()) && config.enabled()) {
@@ -123,7 +123,7 @@ public final class SwarmSupervisor implements AutoCloseable {
 
     private HealEnvironment createEnvironment(
             DockerConnection docker, StaleLeaderDetector staleLeaderDetector, Threads threads) {
-        StateFolder folder = StateFolder.in(stateDir);
+        StateFolder stateDirectory = StateFolder.in(stateDir);
         LocalAddresses addresses = LocalAddresses.ofThisHost();
         DockerSwarmGateway swarmGateway = new DockerSwarmGateway(docker, staleLeaderDetector);
         return new HealEnvironment(
@@ -136,7 +136,7 @@ public final class SwarmSupervisor implements AutoCloseable {
                 addresses,
                 HostUptime.ofThisHost(),
                 peers.get(),
-                folder,
+                stateDirectory,
                 HealClock.system(),
                 new Random(),
                 threads);
@@ -149,22 +149,22 @@ public final class SwarmSupervisor implements AutoCloseable {
     }
 
     /** Returns the running reconciler, or empty if Swarm support is disabled. */
-    public Optional<Reconciler> healer() {
+    public Optional<Reconciler> reconciler() {
         return Optional.ofNullable(running).map(current -> current.healer().reconciler());
     }
 
-    /** Returns the healing loop for a command that cannot do without it. */
-    public Reconciler requireHealer() throws ControlException {
-        return healer().orElseThrow(
+    /** Returns the running reconciler, or fails the calling command if Swarm support is disabled. */
+    public Reconciler requireReconciler() throws ControlException {
+        return reconciler().orElseThrow(
                         () -> new ControlException("Swarm monitoring is disabled (swarm.enabled is false)"));
     }
 
     /**
-     * Evaluates the healing rules now, without acting, and returns the result with the healer's counters. Returns
-     * empty if Swarm support is disabled.
+     * Evaluates the self-healing rules now, without acting, and returns the result with the reconciler's counters.
+     * Returns empty if Swarm support is disabled.
      */
     public Optional<HealerStatus> status() {
-        return healer().map(reconciler ->
+        return reconciler().map(reconciler ->
                 new HealerStatus(reconciler.currentRound(), reconciler.journal().counts(), reconciler.refusalCounts()));
     }
 
@@ -173,7 +173,7 @@ public final class SwarmSupervisor implements AutoCloseable {
      * has never been in a Swarm.
      */
     public boolean isWithoutDocker() {
-        boolean hasUnusedDefaultSocket = healer().map(Reconciler::world)
+        boolean hasUnusedDefaultSocket = reconciler().map(Reconciler::world)
                 .filter(world -> !world.persistentState().everInSwarm()
                         && world.config().dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST))
                 .isPresent();

@@ -1,6 +1,6 @@
 /**
- * Embeds the swarm-heal module in the agent: starts, reconfigures and stops the healer, and implements its
- * access to the operating system.
+ * Embeds the swarm-heal module in the agent, and implements that module's access to the operating system. Start at
+ * {@code SwarmSupervisor}, which starts, reconfigures and stops self-healing.
  */
 @NullMarked
 package dev.holdfast.agent.cluster.heal;

@@ -31,14 +31,17 @@ import java.util.stream.Stream;
 /**
  * Translates between this host's VRRP configuration and the cluster's {@link MemberList}, with pure functions.
  *
- * <p>{@link #engineSpec} completes the configured VRRP instances: the cluster's secret provides the key that
- * signs adverts, and the list provides the unicast peers. So a new host can join without an edit of the other
- * hosts' files. In the other direction, {@link #describeLocalHost} builds this host's entry for the list.
+ * <p>{@link #engineSpec} completes the configured VRRP instances: the cluster token provides the key that signs
+ * advertisements, and the list provides the unicast peers. A new host can therefore join without any changes to the
+ * other hosts' configuration files. In the other direction, {@link #describeLocalHost} builds this host's entry for the
+ * list.
  */
 public final class ClusterAdverts {
     private ClusterAdverts() {}
 
-    /** Returns this host's stage of advert signing: the cluster's stage, unless the configuration overrides it. */
+    /**
+     * Returns this host's stage of advertisement signing: the cluster's stage, unless the configuration overrides it.
+     */
     public static MemberList.Signing signingStage(PeersConfig peers, MemberList list) {
         return switch (peers.signAdverts()) {
             case AUTO -> list.signing();
@@ -70,7 +73,7 @@ public final class ClusterAdverts {
     }
 
     /**
-     * Signing is rolled out in three stages, so that hosts in adjacent stages accept each other: signed adverts
+     * Signing is rolled out in three stages, so that hosts in adjacent stages accept each other: signed advertisements
      * are first accepted, then also sent, and finally required.
      */
     private static HmacSettings hmac(InstanceSpec spec, List<HmacKey> keys, MemberList.Signing stage) {
@@ -79,7 +82,7 @@ public final class ClusterAdverts {
                 HmacSettings.defaultWindowSeconds(spec.advertInterval().toNanos());
         return switch (stage) {
             // Rejecting replays by wall-clock time needs a signed challenge whenever clocks differ. This stage sends
-            // nothing signed, so it ignores the adverts' wall-clock time.
+            // nothing signed, so it ignores the advertisements' wall-clock time.
             case OFF -> new HmacSettings(keys, id, HmacMode.RECEIVE_ONLY, HmacSettings.MONOTONIC);
             case STARTED -> new HmacSettings(keys, id, HmacMode.PERMISSIVE, replayWindowSeconds);
             case REQUIRED -> new HmacSettings(keys, id, HmacMode.ENFORCE, replayWindowSeconds);
@@ -93,13 +96,13 @@ public final class ClusterAdverts {
         }
         List<Transport.Peer> peers = new ArrayList<>(configured.peers());
         boolean signed = list.signing() == MemberList.Signing.REQUIRED;
-        // Removed members are dropped only once adverts are signed. Until then such a host may have returned to
-        // keepalived, and must still receive the MASTER's adverts.
+        // Removed members are dropped only once advertisements are signed. Until then such a host may have returned to
+        // keepalived, and must still receive the MASTER's advertisements.
         if (signed) {
             peers.removeIf(peer -> list.isForgottenAddress(peer.address().toInetAddress()));
         }
-        // A member may have several addresses. A configured peer, or else the virtual address, shows which network
-        // this instance uses.
+        // A member may have several addresses. A configured peer, or else the VIP, shows which network this instance
+        // uses.
         Optional<Transport.Peer> template = configured.peers().stream()
                 .findFirst()
                 .or(() -> spec.addresses().stream().findFirst().map(vip -> new Transport.Peer(vip.address())));
@@ -113,7 +116,8 @@ public final class ClusterAdverts {
                 closestPeer(template.get(), host).ifPresent(peers::add);
             }
         }
-        // Accept signed adverts from unlisted senders, because the MASTER may have joined while this host was down.
+        // Accept signed advertisements from unlisted senders, because the MASTER may have joined while this host was
+        // down.
         boolean peersOnly = configured.peersOnly() && !signed;
         return new Transport.Unicast(
                 configured.source(), peers, configured.hopLimit(), peersOnly, configured.oldChecksum());
@@ -187,7 +191,7 @@ public final class ClusterAdverts {
                 .toList();
     }
 
-    /** Returns the virtual addresses of all these instances. */
+    /** Returns the VIPs of all these instances. */
     public static Set<InetAddress> virtualAddresses(List<InstanceSpec> specs) {
         return specs.stream()
                 .flatMap(InstanceSpec::allAddresses)

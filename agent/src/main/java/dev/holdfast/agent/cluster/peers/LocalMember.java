@@ -26,7 +26,7 @@ public interface LocalMember {
     /** Returns the addresses of the current MASTERs of the instances in which this host is BACKUP. */
     Set<InetAddress> masters();
 
-    /** Returns the latest senders of adverts that were signed with the cluster's token. */
+    /** Returns the latest senders of advertisements that were signed with the cluster token. */
     Set<InetAddress> signers();
 
     /** Returns the values to use for the cluster-wide settings that have none yet. */

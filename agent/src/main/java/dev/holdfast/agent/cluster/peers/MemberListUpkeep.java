@@ -32,9 +32,9 @@ record MemberListUpkeep(Membership membership, PeerReports reports, LocalMember 
     }
 
     /**
-     * Returns how far this host has to go in signing its VRRP adverts. A host that has lost its state folder no longer
-     * knows that the cluster signs. It must resume signing when it receives signed adverts, or the other hosts would
-     * reject its own adverts and there would be two MASTERs.
+     * Returns the stage of advertisement signing that this host must use. A host that has lost its state directory no
+     * longer knows that the cluster signs. It must resume signing when it receives signed advertisements, or the other
+     * hosts would reject its own advertisements and there would be two MASTERs.
      */
     private MemberList.Signing chooseSigningStage(PeerSettings settings, MemberList list) {
         boolean onlyOthersSign =

@@ -30,21 +30,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds this agent's replica of the {@link MemberList}: the cluster's hosts, shared settings and allowed service
- * addresses. Operator commands change the replica, the other agents' replicas are merged into it, and each change
- * is saved to the state folder. In a merge, the entry with the higher version wins. A removed ("forgotten") host
- * keeps an entry as a tombstone.
+ * Holds this agent's replica of the {@link MemberList}: the cluster's hosts, shared settings and allowed service VIPs.
+ * Operator commands change the replica, the other agents' replicas are merged into it, and each change is saved to the
+ * state directory. In a merge, the entry with the higher version wins. A removed ("forgotten") host keeps an entry as a
+ * tombstone.
  *
- * <p>Anybody who has a token (cluster secret) can forge entries. The list therefore records the tokens under which
- * it was written, and replacing a leaked token cleans it:
+ * <p>Anybody who has a token (cluster secret) can forge entries. The list therefore records the tokens under which it
+ * was written, and replacing a leaked token cleans it:
  *
  * <ol>
  *   <li>The operator adds a new token. {@link #open} records it next to the old token, and keeps the list.
  *   <li>The operator removes the old token, and the members reconnect with the new one.
  *   <li>{@link #rebuildIfTokenRetired} keeps only the members that have reconnected, and marks the old token as
  *       retired.
- *   <li>A host that was down meanwhile may return with the old list. {@link #merge} takes at most that host's own
- *       entry from it.
+ *   <li>A host that was down meanwhile may return with the old list. {@link #merge} takes at most that host's own entry
+ *       from it.
  * </ol>
  *
  * <p>An operator may also replace the token in a single step. The agent then forgets the members, but keeps the
@@ -56,20 +56,20 @@ public final class Membership {
     private static final String FILE = "members";
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    private final Supplier<StateFolder> folder;
+    private final Supplier<StateFolder> stateDirectory;
 
     /** The list that each connected agent sent last. */
     private final Map<String, MemberList> peerLists = new ConcurrentHashMap<>();
 
     private volatile MemberList list = MemberList.EMPTY;
 
-    /** The ids of the tokens whose holders could have written to the list. */
+    /** The IDs of the tokens under which the list was written. Anybody who has one of them could have changed it. */
     private Set<String> writerTokenIds = Set.of();
 
-    /** The ids of the tokens that the configuration accepts. */
+    /** The IDs of the tokens that the configuration accepts. */
     private Set<String> acceptedTokenIds = Set.of();
 
-    /** The ids of the tokens that the configuration accepted in the past, but no longer does. */
+    /** The IDs of the tokens that the configuration accepted in the past, but no longer does. */
     private final Set<String> retiredTokenIds = new HashSet<>();
 
     /** The VIPs of the cluster that the list belongs to. */
@@ -112,10 +112,10 @@ public final class Membership {
     public record Change(MemberList before, MemberList after, boolean shouldAnnounce, List<String> runningAgents) {}
 
     /**
-     * Creates an empty replica. The state folder is opened lazily, because an agent without a token never needs it.
+     * Creates an empty replica. The state directory is opened lazily, because an agent without a token never needs it.
      */
-    public Membership(Supplier<StateFolder> folder) {
-        this.folder = folder;
+    public Membership(Supplier<StateFolder> stateDirectory) {
+        this.stateDirectory = stateDirectory;
     }
 
     /** Returns the current list without taking the lock. */
@@ -134,14 +134,14 @@ public final class Membership {
     /**
      * Returns the part of the list that is valid for this cluster, and loads the list from disk on the first call.
      *
-     * <p>If the list was written under none of the cluster's tokens, either the token was replaced or this host has
+     * <p>If the list was written under none of the cluster tokens, either the token was replaced or this host has
      * moved. After a replacement, the settings must survive, or a cluster under {@code observe} would start to act.
      * After a move, the result is empty, so that the host neither imposes its old settings on the other cluster nor
      * discloses the secret alert URL to it.
      */
     public synchronized MemberList loadFor(ClusterIdentity cluster) {
         if (!loaded) {
-            SavedState state = folder.get()
+            SavedState state = stateDirectory.get()
                     .tryLoad(FILE, SavedState.class)
                     .orElse(new SavedState(Set.of(), Set.of(), Set.of(), MemberList.EMPTY));
             loaded = true;
@@ -160,7 +160,10 @@ public final class Membership {
         return cluster.secrets().stream().map(Membership::idOf).anyMatch(writerTokenIds::contains);
     }
 
-    /** Two networks can use the same VIP, so a host that has joined others must also know at least one of them. */
+    /**
+     * Returns whether the saved list belongs to this cluster. Two networks can use the same VIP, so if this host has
+     * joined an existing cluster, at least one of its seeds must also be in the list.
+     */
     private boolean isSameCluster(ClusterIdentity cluster) {
         return !Collections.disjoint(vips, toText(cluster.vips()))
                 && (cluster.seeds().isEmpty() || cluster.seeds().stream().anyMatch(list::containsAddress));
@@ -179,7 +182,7 @@ public final class Membership {
         return addresses.stream().map(InetAddress::getHostAddress).collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Switches to these secrets. Must be called while the peer channel is closed. */
+    /** Switches to the cluster's current tokens. Must be called while the peer channel is closed. */
     synchronized void open(ClusterIdentity cluster) {
         MemberList kept = loadFor(cluster);
         if (!hasKnownToken(cluster) && !list.equals(MemberList.EMPTY)) {
@@ -224,7 +227,10 @@ public final class Membership {
         return true;
     }
 
-    /** Waits for a running save, and ignores later changes: a request may outlive the agent's lock on the folder. */
+    /**
+     * Waits for any save in progress, and ignores all later changes. A peer's request may still be running after the
+     * agent has released its lock on the state directory.
+     */
     synchronized void close() {
         closed = true;
     }
@@ -239,7 +245,7 @@ public final class Membership {
         return StateFolder.checksum(HexFormat.of().formatHex(secret.advertKey()));
     }
 
-    /** Updates this host's entry, and advances advert signing to the next stage if all members are ready. */
+    /** Updates this host's entry, and advances advertisement signing to the next stage if all members are ready. */
     synchronized void updateLocalEntry(NetworkView view, Member.Details localDetails, MemberList.Signing signing) {
         network = view;
         peerLists.keySet().retainAll(view.connectedAgents());
@@ -283,7 +289,8 @@ public final class Membership {
 
     /** Adds a host that runs {@code holdfast join}. */
     synchronized PeerReply join(PeerRequest.Join host) {
-        // A reinstalled host is missed if it does not come back.
+        // A reinstalled host has run before, so it does not count as newly joined. It is reported as missing if its
+        // agent does not come back.
         boolean hasRun = list().entry(host.name())
                 .filter(Member::isMember)
                 .filter(old -> !old.hasNeverStarted())
@@ -295,8 +302,10 @@ public final class Membership {
                 : new PeerReply.Refused(PeerRefusal.TOO_MANY.label(), "the member list is full");
     }
 
-    /** Records an agent's goodbye, so that agents which start during its absence know of it too. */
-    synchronized void recordGoodbye(String agent) {
+    /**
+     * Records that an agent has announced its shutdown, so that agents that start later also know that it was planned.
+     */
+    synchronized void recordPlannedShutdown(String agent) {
         if (list().entry(agent).flatMap(Member::absence).isEmpty()) {
             store(list().withAbsence(agent, absentFromNow(/* justJoined= */ false)));
         }
@@ -370,7 +379,7 @@ public final class Membership {
     }
 
     /**
-     * Starts signing the adverts on all members.
+     * Starts signing the advertisements on all members.
      *
      * @throws ControlException if a member is unreachable, or a VRRP router has not joined and may lack the key
      */
@@ -397,7 +406,7 @@ public final class Membership {
         store(list().advanceSigningTo(MemberList.Signing.STARTED));
     }
 
-    /** Allows services to claim this virtual address with the {@code holdfast.address} label, on all members. */
+    /** Allows services to claim this VIP with the {@code holdfast.address} label, on all members. */
     public synchronized void allow(InetAddress address, int routerId) throws ControlException {
         store(list().allow(address, routerId));
         if (!list().allows(address)) {
@@ -449,14 +458,14 @@ public final class Membership {
         store(next, /* shouldAnnounce= */ true);
     }
 
-    /** Saves and publishes a list. If saving fails the list is still used, because VRRP adverts depend on it. */
+    /** Saves and publishes a list. If saving fails the list is still used, because VRRP advertisements depend on it. */
     private void store(MemberList next, boolean shouldAnnounce) {
         MemberList before = list();
         if (closed || (fileUpToDate && next.equals(before))) {
             return;
         }
         logChanges(before, next);
-        fileUpToDate = folder.get().trySave(FILE, new SavedState(writerTokenIds, retiredTokenIds, vips, next));
+        fileUpToDate = stateDirectory.get().trySave(FILE, new SavedState(writerTokenIds, retiredTokenIds, vips, next));
         list = next;
         listener.accept(new Change(before, next, shouldAnnounce, runningAgents()));
     }

@@ -116,13 +116,13 @@ public final class PeerCodec {
         }
     };
 
-    /** A longer heartbeat is decoded each time, which bounds the memory. */
-    private static final int MAX_REMEMBERED_CHARS = 8 << 10;
+    /** Longer heartbeats are not cached, which bounds the size of the cache. */
+    private static final int MAX_CACHED_CHARS = 8 << 10;
 
-    private static final int MAX_REMEMBERED_REPORTS = 64;
+    private static final int MAX_CACHED_REPORTS = 64;
 
-    // A calm agent sends the same heartbeat again and again, with the same text as a request and as a reply.
-    // Converting it costs more than sending it.
+    // While nothing changes, an agent sends the same heartbeat every second, and the JSON is identical for requests and
+    // replies. Encoding and decoding it costs more than sending it, so both results are cached.
     private static final Map<String, AgentReport> DECODED_REPORTS = new ConcurrentHashMap<>();
     private static volatile Map.@Nullable Entry<AgentReport, String> lastEncoded;
 
@@ -201,7 +201,7 @@ public final class PeerCodec {
         Map.Entry<AgentReport, String> last = lastEncoded;
         String text =
                 last != null && last.getKey().equals(report) ? last.getValue() : write(new PeerRequest.Report(report));
-        // The other peers get this very instance, which compares fastest.
+        // Cache the newest instance, because it is sent to the other peers next, and equals() is fastest on it.
         lastEncoded = Map.entry(report, text);
         return text;
     }
@@ -209,24 +209,24 @@ public final class PeerCodec {
     /** Decodes and validates a request. */
     public static PeerRequest decodeRequest(String text) throws DecodeException {
         AgentReport known = findDecoded(text);
-        return known != null ? new PeerRequest.Report(known) : remember(text, read(text, REQUESTS));
+        return known != null ? new PeerRequest.Report(known) : cacheIfReport(text, read(text, REQUESTS));
     }
 
     /** Decodes and validates a reply. The result is never a {@link PeerReply.NoAnswer}. */
     public static PeerReply decodeReply(String text) throws DecodeException {
         AgentReport known = findDecoded(text);
-        return known != null ? new PeerReply.Report(known) : remember(text, read(text, REPLIES));
+        return known != null ? new PeerReply.Report(known) : cacheIfReport(text, read(text, REPLIES));
     }
 
     private static @Nullable AgentReport findDecoded(String text) {
-        return text.length() <= MAX_REMEMBERED_CHARS ? DECODED_REPORTS.get(text) : null;
+        return text.length() <= MAX_CACHED_CHARS ? DECODED_REPORTS.get(text) : null;
     }
 
-    private static <T> T remember(String text, T message) {
-        if (DECODED_REPORTS.size() >= MAX_REMEMBERED_REPORTS) {
+    private static <T> T cacheIfReport(String text, T message) {
+        if (DECODED_REPORTS.size() >= MAX_CACHED_REPORTS) {
             DECODED_REPORTS.clear();
         }
-        if (text.length() <= MAX_REMEMBERED_CHARS) {
+        if (text.length() <= MAX_CACHED_CHARS) {
             switch (message) {
                 case PeerRequest.Report(AgentReport report) -> DECODED_REPORTS.put(text, report);
                 case PeerReply.Report(AgentReport report) -> DECODED_REPORTS.put(text, report);
@@ -236,7 +236,7 @@ public final class PeerCodec {
         return message;
     }
 
-    /** Returns whether the text is meant as a heartbeat report, whatever its body is. */
+    /** Returns whether the text has the type of a heartbeat report, even if its body is invalid. */
     static boolean isReport(String text) {
         try {
             return JSON.readTree(text).path(TYPE).asText().equals(PeerRequest.Report.class.getSimpleName());

@@ -87,7 +87,7 @@ final class PeerDiscovery {
             }
         }
         limitStoredReports(states);
-        discoverPeers(settings, states, findLivingMembers(settings, channel, states));
+        discoverPeers(settings, states, findConnectedMembers(settings, channel, states));
         channel.connect(peerAddresses.allAddresses());
         lastDiscoveryInputs = inputs;
     }
@@ -100,10 +100,11 @@ final class PeerDiscovery {
     }
 
     /**
-     * Returns where members are running, whatever the list says. A clone overwrites the original's entry, and the
-     * original can only correct that if it is still contacted.
+     * Returns the addresses at which members are connected, whether or not the member list has them. A cloned host
+     * overwrites the original's entry in the list, and the original can only correct that if the others keep contacting
+     * it.
      */
-    private Set<InetAddress> findLivingMembers(PeerSettings settings, PeerChannel channel, List<PeerState> states) {
+    private Set<InetAddress> findConnectedMembers(PeerSettings settings, PeerChannel channel, List<PeerState> states) {
         Set<InetAddress> addresses = new HashSet<>();
         for (PeerState state : states) {
             if (state.connected()
@@ -116,13 +117,13 @@ final class PeerDiscovery {
         return addresses;
     }
 
-    private void discoverPeers(PeerSettings settings, List<PeerState> states, Set<InetAddress> livingMembers) {
+    private void discoverPeers(PeerSettings settings, List<PeerState> states, Set<InetAddress> connectedMembers) {
         Set<InetAddress> localAddresses = hostAddresses.get();
         int port = settings.config().listen().getPort();
         Set<InetAddress> candidates = findOtherSwarmNodes(settings, port);
         Set<InetAddress> routers = findOtherRouters(settings, localAddresses);
         candidates.addAll(routers);
-        candidates.addAll(livingMembers);
+        candidates.addAll(connectedMembers);
 
         upkeep.run(settings, PeerState.connectedNames(states), routers);
 
@@ -150,7 +151,8 @@ final class PeerDiscovery {
         Set<InetAddress> routers = new HashSet<>(host.masters());
         boolean knowsNoOtherHost = membership.list().entries().size() < 2;
         if (knowsNoOtherHost) {
-            // A MASTER that has lost its member list knows no other MASTER, so signed adverts are its only lead.
+            // A MASTER that has lost its member list knows no other MASTER, so it can only find the other hosts through
+            // their signed advertisements.
             routers.addAll(host.signers());
         }
         routers.addAll(settings.unicastPeers());

@@ -31,7 +31,10 @@ final class PeerHeartbeats {
     /** The agents with which reports are being exchanged. */
     private final Set<String> reporting = ConcurrentHashMap.newKeySet();
 
-    /** The same for member lists. Saving one takes long on an SD card, and must not delay a report. */
+    /**
+     * The agents with which member lists are being exchanged. This is separate from the reports, because saving a list
+     * can be slow, for example on an SD card.
+     */
     private final Set<String> syncing = ConcurrentHashMap.newKeySet();
 
     /** The agents that must get this agent's report even if the last exchange was recent. */

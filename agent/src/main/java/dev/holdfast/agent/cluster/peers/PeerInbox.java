@@ -16,13 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes the messages that {@link PeerMessenger} receives from other agents: their requests, and their replies
- * to this agent's requests. Heartbeat reports and announcements of planned outages go into {@link PeerReports},
- * and member lists and joins into {@link Membership}. Requests that are not about membership are passed to the
+ * Processes the messages that {@link PeerMessenger} receives from other agents: their requests, and their replies to
+ * this agent's requests. Heartbeat reports and announcements of planned outages go into {@link PeerReports}, and member
+ * lists and joins into {@link Membership}. Requests that are not about membership are passed to the
  * {@link PeerRequestHandler}.
  *
- * <p>A sender's name comes from its TLS certificate, and a report under any other name is refused. This class has
- * no state of its own, and is called from many threads at once.
+ * <p>A sender's name comes from its TLS certificate, and a report under any other name is rejected. This class has no
+ * state of its own, and is called from many threads at once.
  */
 final class PeerInbox {
     private static final PeerReply ACKNOWLEDGED = new PeerReply.Done("");
@@ -87,7 +87,7 @@ final class PeerInbox {
             }
             case PeerRequest.Leaving _ -> {
                 reports.recordShutdown(from);
-                membership.recordGoodbye(from);
+                membership.recordPlannedShutdown(from);
                 yield ACKNOWLEDGED;
             }
             case PeerRequest.HandedOver _ -> {
@@ -148,7 +148,7 @@ final class PeerInbox {
 
     /**
      * Merges an agent's member list. A change starts the next round immediately, because a new unicast peer must
-     * receive adverts before it times out and becomes MASTER.
+     * receive advertisements before it times out and becomes MASTER.
      */
     void merge(String from, MemberList remoteList, Set<String> tokenIds) {
         MemberList before = membership.list();

@@ -38,21 +38,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the {@link PeerChannel} to the other agents, and sends requests over it. Healing uses it through the {@link
- * Peers} interface. Incoming messages go to the {@link PeerInbox}.
+ * Owns the {@link PeerChannel} to the other agents, and sends requests over it. Self-healing uses it through the
+ * {@link Peers} interface. Incoming messages go to the {@link PeerInbox}.
  *
  * <ol>
- *   <li>The first {@link #apply} with a cluster token starts a background thread, which opens the channel. Without
- *       a token there is no channel, and there are no peers.
- *   <li>The thread runs a round once a second, or earlier when it is woken. In a round, {@link PeerDiscovery}
- *       chooses the addresses to connect to, and {@link PeerHeartbeats} exchanges reports with the connected
- *       agents.
+ *   <li>The first {@link #apply} with a cluster token starts a background thread, which opens the channel. Without a
+ *       token there is no channel, and there are no peers.
+ *   <li>The thread runs a round once a second, or earlier when it is woken. In a round, {@link PeerDiscovery} chooses
+ *       the addresses to connect to, and {@link PeerHeartbeats} exchanges reports with the connected agents.
  *   <li>If a reload changes the agent's name, listen address or tokens, the thread replaces the channel.
  *   <li>{@link #close} announces the shutdown to the other agents, closes the channel and ends the thread.
  * </ol>
  *
- * <p>This class is thread-safe. Its lock serializes configuring, opening and closing. Requests and status queries
- * do not take that lock: they read the volatile fields once, and tolerate a missing or closed channel.
+ * <p>This class is thread-safe. Its lock serializes configuring, opening and closing. Requests and status queries do
+ * not take that lock: they read the volatile fields once, and tolerate a missing or closed channel.
  */
 public final class PeerMessenger implements Peers, AutoCloseable {
     /** The time between reports. */
@@ -176,7 +175,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                     inbox::handleMessage,
                     refusalCounts,
                     PeerLimits.DEFAULT);
-            // An address returns to a host that has just started only after that host has reported.
+            // Exchange reports as soon as a peer connects, because a host that has just started only gets its VIP back
+            // after it has reported.
             newChannel.setConnectListener(wakeUps::release);
             membership.open(current.cluster());
             channel = newChannel;
@@ -202,7 +202,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         if (membersHadTimeToReconnect) {
             rebuildMembersIfTokenRetired();
         }
-        // Discovery may wait for the disk, and an address may wait for a report.
+        // Start the heartbeats first, because discovery may block on the disk, and a failover may be waiting for a
+        // report.
         heartbeats.startDueExchanges(PeerState.connectedNames(states));
         discovery.runIfDue(current, openChannel, states);
     }
@@ -334,8 +335,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     }
 
     /**
-     * Notifies the other agents that this host has handed its addresses over on purpose, so that they treat an
-     * outage as planned. Blocks for up to {@link #ANNOUNCE_TIMEOUT}.
+     * Notifies the other agents that this host has handed over its VIPs on purpose, so that they treat an outage as
+     * planned. Blocks for up to {@link #ANNOUNCE_TIMEOUT}.
      */
     public void announceHandOver() {
         announce(new PeerRequest.HandedOver());

@@ -13,18 +13,18 @@ import java.util.TreeMap;
 
 /**
  * Stores the latest {@link AgentReport} of each other agent, and its announcements of planned outages.
- * {@link PeerMessenger} fills this table, and healing reads it as {@link KnownPeers}. This class is thread-safe.
+ * {@link PeerMessenger} fills this table, and self-healing reads it as {@link KnownPeers}. This class is thread-safe.
  */
 final class PeerReports {
 
-    /** Bounds the table, because anyone with the cluster's token could invent any number of agent names. */
+    /** Bounds the table, because anyone with the cluster token could invent any number of agent names. */
     static final int MAX_AGENTS = 256;
 
     private final SortedMap<String, KnownPeers.Peer> hosts = new TreeMap<>();
 
     /**
-     * Stores a report. Returns whether its {@link AgentReport#serving} part has changed, which may require a virtual
-     * address to move.
+     * Stores a report. Returns whether its {@link AgentReport#serving} part has changed, which may require a VIP to
+     * move.
      */
     synchronized boolean recordReport(AgentReport report) {
         KnownPeers.Peer before = hosts.get(report.agent());
@@ -57,7 +57,7 @@ final class PeerReports {
                 agent, (_, host) -> host.withShutdown(HealClock.system().timestamp()));
     }
 
-    /** Records that an agent has handed its addresses over at an operator's request. */
+    /** Records that an agent has handed over its VIPs at an operator's request. */
     synchronized void recordHandOver(String agent) {
         hosts.computeIfPresent(
                 agent, (_, host) -> host.withHandOver(HealClock.system().timestamp()));
@@ -65,7 +65,8 @@ final class PeerReports {
 
     synchronized boolean hasReportWithin(String agent, Duration maxAge) {
         KnownPeers.Peer host = hosts.get(agent);
-        // An unreadable report was refused, so its sender has not got this agent's in return.
+        // If the agent's report was unreadable, it was rejected, so that agent did not get this agent's report in
+        // reply.
         return host != null
                 && host.report().isUnderstood()
                 && host.reportedAt().isYoungerThan(maxAge, HealClock.system().timestamp());

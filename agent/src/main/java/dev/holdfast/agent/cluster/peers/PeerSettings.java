@@ -10,8 +10,7 @@ import java.util.Set;
  *
  * @param node this agent's name
  * @param unicastPeers the configured peers of all VRRP instances, where other agents may run
- * @param virtualAddresses the VRRP addresses, which are never used to reach an agent because they move between
- *     hosts
+ * @param virtualAddresses the VIPs, which are never used to reach an agent because they move between hosts
  */
 record PeerSettings(
         String node, PeersConfig config, List<InetAddress> unicastPeers, Set<InetAddress> virtualAddresses) {

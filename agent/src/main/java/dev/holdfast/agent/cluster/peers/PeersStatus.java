@@ -15,9 +15,9 @@ import java.util.Optional;
  * @param agents the other agents, whether they are members or have only been discovered
  * @param requests the numbers of requests sent, by type and result ({@code answered}, {@code refused} or
  *     {@code no-answer})
- * @param refused the numbers of refused connections and messages, by reason
+ * @param refused the numbers of rejected connections and messages, by reason
  * @param duplicateNames the addresses of hosts that run under the same name, by that name
- * @param awaitsSigning whether {@code holdfast sign}, which enforces signed VRRP adverts, has yet to be run or
+ * @param awaitsSigning whether {@code holdfast sign}, which enforces signed VRRP advertisements, has yet to be run or
  *     to finish
  */
 public record PeersStatus(
@@ -91,7 +91,7 @@ public record PeersStatus(
             return address.map(hostAndPort -> hostAndPort.replaceAll("^\\[|]?:\\d+$", ""));
         }
 
-        /** Returns whether its heartbeats, one each second, still arrive. */
+        /** Returns whether the agent's heartbeats, which it sends once a second, are still arriving. */
         public boolean isReporting() {
             return hasReportedWithin(1);
         }

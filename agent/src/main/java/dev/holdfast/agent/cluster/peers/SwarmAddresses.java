@@ -19,10 +19,9 @@ public final class SwarmAddresses {
     private Set<InetAddress> cachedNodes = Set.of();
 
     /**
-     * Refreshes the cache if Docker currently lists nodes, and returns the addresses of all known nodes and
-     * managers.
+     * Refreshes the cache if Docker currently lists nodes, and returns the addresses of all known nodes and managers.
      *
-     * @param world the healer's current view of the Swarm; empty if Swarm support is disabled
+     * @param world the reconciler's current view of the Swarm; empty if Swarm support is disabled
      */
     public synchronized Set<InetAddress> updateAndGet(Optional<World> world) {
         Set<InetAddress> listed = world.stream()

@@ -25,20 +25,23 @@ import java.util.stream.Stream;
  *
  * @param own Docker's description of the container; empty if Docker does not respond
  * @param lacksSocket whether the mount of Docker's socket is missing
- * @param hostNetwork whether it has the host's network
- * @param missing the required capabilities that it lacks
- * @param keeps tests whether what is written at a path outlasts the container
+ * @param hostNetwork whether the container uses the host's network
+ * @param missing the required capabilities that the container lacks
+ * @param isPersistent tests whether files at a path outlive the container
  */
 public record ContainerSetup(
         Optional<OwnContainer> own,
         boolean lacksSocket,
         boolean hostNetwork,
         List<Capability> missing,
-        Predicate<Path> keeps) {
-    /** A starting Docker runs its containers before it answers, and VRRP should not wait long for that. */
+        Predicate<Path> isPersistent) {
+    /**
+     * The timeout for inspecting the container. When Docker starts, it restarts its containers before it serves the API
+     * (Moby's {@code Daemon.restore}), so a request can block for a long time. VRRP must not wait for that.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(4);
 
-    /** Inspects the container. Returns empty outside one. */
+    /** Inspects this process's container. Returns empty if the process does not run in a container. */
     public static Optional<ContainerSetup> inspect(URI dockerHost) {
         if (!OwnContainer.exists()) {
             return Optional.empty();
@@ -62,10 +65,14 @@ public record ContainerSetup(
         return "unix".equals(dockerHost.getScheme());
     }
 
-    /** Any other kind of address is a configuration error, which no mount would fix. */
+    /**
+     * Returns whether Docker's Unix socket is not mounted. Any other kind of address is a configuration error, which no
+     * mount would fix.
+     */
     static boolean lacksSocket(URI dockerHost) {
         Path socket = Path.of(Objects.requireNonNullElse(dockerHost.getPath(), ""));
-        // If the source of a mount is mistyped, Docker creates a directory.
+        // If the source of a -v mount does not exist, Docker creates a directory there (Moby's MountPoint.Setup), so a
+        // mistyped path shows up as a directory.
         return isUnixSocket(dockerHost) && (!Files.exists(socket) || Files.isDirectory(socket));
     }
 
@@ -81,7 +88,10 @@ public record ContainerSetup(
                         "If you use --read-only, also add --tmpfs /run."));
     }
 
-    /** A host has a network card or Docker's bridge. A container's own network has neither. */
+    /**
+     * Guesses whether the container uses the host's network, for when Docker cannot be asked. A host has a physical
+     * interface or Docker's bridge, whereas a container's own network namespace has neither.
+     */
     private static boolean seesHostInterface() {
         try (Stream<Path> links = Files.list(Path.of("/sys/class/net"))) {
             return links.anyMatch(link -> Files.exists(link.resolve("device")) || Files.exists(link.resolve("bridge")));
@@ -90,7 +100,7 @@ public record ContainerSetup(
         }
     }
 
-    /** Returns what keeps any command from seeing the host's network and, if it is needed, Docker. */
+    /** Checks what every command needs: access to the host's network and, if {@code needsDocker} is set, to Docker. */
     public List<Finding> checkAccess(String host, boolean needsDocker) {
         List<Finding> findings = new ArrayList<>();
         if (!hostNetwork) {
@@ -111,13 +121,13 @@ public record ContainerSetup(
         return findings;
     }
 
-    /** Returns the findings for {@code init} and {@code join}, which write into that folder if there is one. */
-    public List<Finding> checkForWriting(String host, Optional<Path> folder) {
+    /** Checks the container for {@code init} and {@code join}, which write the configuration to {@code directory}. */
+    public List<Finding> checkForWriting(String host, Optional<Path> directory) {
         List<Finding> findings = checkAccess(host, /* needsDocker= */ false);
         if (missing.contains(Capability.NET_RAW)) {
             findings.add(lacks(List.of(Capability.NET_RAW)));
         }
-        folder.filter(keeps.negate())
+        directory.filter(isPersistent.negate())
                 .ifPresent(lost -> findings.add(misconfigured(
                         "configuration",
                         "The container lacks -v " + lost + ":" + lost,
@@ -125,8 +135,8 @@ public record ContainerSetup(
         return findings;
     }
 
-    /** Returns the findings for an agent. */
-    public List<Finding> checkForAgent(String host, boolean heals, Path stateDir) {
+    /** Checks the container for running the agent. Self-healing has additional requirements. */
+    public List<Finding> checkForAgent(String host, boolean selfHealing, Path stateDir) {
         if (own.filter(OwnContainer::swarmTask).isPresent()) {
             return List.of(
                     misconfigured(
@@ -134,15 +144,15 @@ public record ContainerSetup(
                             "Holdfast cannot run as a Swarm service",
                             "A recovery stops the Swarm's tasks, which would include the agent that has to finish it. Remove the service."));
         }
-        List<Finding> findings = checkAccess(host, heals);
+        List<Finding> findings = checkAccess(host, selfHealing);
         if (!missing.isEmpty()) {
             findings.add(lacks(missing));
         }
-        own.filter(_ -> heals).ifPresent(container -> findings.addAll(checkHealing(container, host, stateDir)));
+        own.filter(_ -> selfHealing).ifPresent(container -> findings.addAll(checkForSelfHealing(container, host, stateDir)));
         return findings;
     }
 
-    private List<Finding> checkHealing(OwnContainer container, String host, Path stateDir) {
+    private List<Finding> checkForSelfHealing(OwnContainer container, String host, Path stateDir) {
         List<Finding> findings = new ArrayList<>();
         String lacks = "Holdfast's container on " + host + " lacks ";
         if (!container.returnsWithDocker()) {
@@ -153,7 +163,7 @@ public record ContainerSetup(
                     "The container might not start again after Docker restarts, so you would have to restart Docker yourself during a recovery.",
                     "sudo docker update --restart always " + container.name()));
         }
-        if (!keeps.test(stateDir)) {
+        if (!isPersistent.test(stateDir)) {
             findings.add(new Finding(
                     FindingCode.CONTAINER_LIMITED,
                     "state",

@@ -9,13 +9,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Keeps the findings about the agent's container current, because {@code docker update} changes a running one. */
+/**
+ * Periodically checks the options of the agent's container, because {@code docker update} can change them at any time.
+ */
 public final class ContainerWatch {
     private static final Duration INTERVAL = Duration.ofSeconds(15);
 
     private volatile List<Finding> findings = List.of();
 
-    /** Starts to inspect the container, if there is one. */
+    /** Starts the periodic check, if the agent runs in a container. */
     public void start(Scheduler scheduler, Supplier<HoldfastConfig> config, Path stateDir) {
         if (OwnContainer.exists()) {
             scheduler
@@ -26,7 +28,7 @@ public final class ContainerWatch {
 
     private void inspect(HoldfastConfig config, Path stateDir) {
         ContainerSetup.inspect(config.swarm().dockerHost())
-                // While Docker does not answer, the last result stands.
+                // Keep the previous findings while Docker does not respond.
                 .filter(container -> container.own().isPresent() || container.lacksSocket())
                 .ifPresent(container -> findings =
                         container.checkForAgent(config.node(), config.swarm().enabled(), stateDir));

@@ -53,10 +53,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Inspects this host for {@code holdfast init} and {@code join}, without changing anything. The record is a
- * snapshot of the network setup and the Swarm's nodes, from which those commands derive their defaults. Two
- * further inspections run on demand: {@link #scanForVip} looks for the holder of a virtual address, and
- * {@link #inspectSwarm} for what is wrong with its Swarm.
+ * Inspects this host for {@code holdfast init} and {@code join}, without changing anything. The record is a snapshot of
+ * the network setup and the Swarm's nodes, from which those commands derive their defaults. Two further inspections run
+ * on demand: {@link #scanForVip} looks for the current owner of a VIP, and {@link #inspectSwarm} looks for problems in
+ * the Swarm.
  *
  * @param interfaces the host's network interfaces
  * @param nodeNames the host names of the Swarm's nodes, managers first; empty if Docker cannot list them
@@ -68,10 +68,12 @@ public record HostSurvey(
         Optional<DefaultGateway.DefaultRoute> defaultRoute,
         List<String> nodeNames,
         List<IpAddress> nodeAddresses) {
-    /** How long to listen for VRRP adverts: three of keepalived's default one-second intervals, plus a margin. */
+    /**
+     * How long to listen for VRRP advertisements: three of keepalived's default one-second intervals, plus a margin.
+     */
     private static final Duration LISTEN_TIME = Duration.ofMillis(3_200);
 
-    /** How much longer to listen if the address is in use but no advert arrived, in case the interval is longer. */
+    /** How much longer to listen if the VIP is in use but no advertisement arrived, in case the interval is longer. */
     private static final Duration EXTRA_LISTEN_TIME = Duration.ofSeconds(7);
 
     private static final Duration PING_TIMEOUT = Duration.ofMillis(500);
@@ -161,7 +163,8 @@ public record HostSurvey(
     static List<SwarmNode> hostsAmong(List<SwarmNode> nodes) {
         Comparator<SwarmNode> managersFirst = Comparator.comparing(node -> !node.isManagerByRole());
         return nodes.stream()
-                // Swarm never removes a node that is gone. A host that is merely off gets its priority when it joins.
+                // Skip Down nodes, because Swarm keeps listing a decommissioned node until someone removes it. A host
+                // that is only powered off gets its priority when it joins.
                 .filter(node -> node.hostname().isPresent() && node.state() != NodeState.DOWN)
                 .sorted(managersFirst.thenComparing(SwarmNode::name))
                 .toList();
@@ -177,11 +180,11 @@ public record HostSurvey(
     }
 
     /**
-     * Finds the current holder of a virtual address, on this host or in the interface's network. Blocks for about 3
-     * s, or 10 s if the address is in use but not advertised.
+     * Finds the current owner of a VIP, on this host or in the interface's network. Blocks for about 3 s, or 10 s if
+     * the address is in use but not advertised.
      *
-     * @throws InitRefusedException if the interface has no link, a Holdfast cluster already holds the address, or
-     *     this process may not open a raw socket
+     * @throws InitRefusedException if the interface has no link, a Holdfast cluster already owns the VIP, or this
+     *     process may not open a raw socket
      */
     public VipScan scanForVip(IpAddress vip, InterfaceInfo nic) throws InitRefusedException, InterruptedException {
         if (hasAnyAddress(Set.of(vip))) {
@@ -204,7 +207,7 @@ public record HostSurvey(
         if (isAdvertised || !respondsToPing(vip, nic)) {
             return new VipScan(VipScan.LocalHolder.NOTHING, adverts, /* respondsToPing= */ false);
         }
-        // The address is in use, but no advert for it has arrived yet.
+        // The address is in use, but no advertisement for it has arrived yet.
         Set<ObservedAdvert> laterAdverts = listenForAdverts(nic, vip.family(), EXTRA_LISTEN_TIME);
         return new VipScan(VipScan.LocalHolder.NOTHING, laterAdverts, /* respondsToPing= */ true);
     }

@@ -3,8 +3,8 @@ package dev.holdfast.agent.cluster.survey;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 
 /**
- * Thrown when {@code holdfast init} or {@code holdfast join} refuses to write a configuration, usually because
- * two hosts could end up holding the same address.
+ * Thrown when {@code holdfast init} or {@code holdfast join} refuses to write a configuration, usually because two
+ * hosts could end up owning the same VIP.
  */
 public final class InitRefusedException extends Exception {
     private static final long serialVersionUID = 1L;

@@ -12,23 +12,23 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The result of scanning for the current holder of a virtual IP address (VIP). {@code holdfast init} uses it to
- * decide whether the address is free, belongs to a VRRP router that this host can join, or must be refused.
+ * The result of scanning for the current owner of a virtual IP address (VIP). {@code holdfast init} uses it to decide
+ * whether the address is free, belongs to a VRRP router that this host can join, or must be refused.
  *
- * @param localHolder what holds the address on this host
- * @param adverts all VRRP adverts received during the scan, including those for other addresses
+ * @param localHolder what owns the VIP on this host
+ * @param adverts all VRRP advertisements received during the scan, including those for other addresses
  * @param respondsToPing whether another host replied to a ping or ARP request for the address
  */
 public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, boolean respondsToPing) {
-    /** What holds the address on this host. */
+    /** What owns the VIP on this host. */
     public enum LocalHolder {
         /** The address is not assigned to this host. */
         NOTHING,
-        /** A running Holdfast agent holds the address. */
+        /** A running Holdfast agent owns the VIP. */
         HOLDFAST,
-        /** A running keepalived holds the address. */
+        /** A running keepalived owns the VIP. */
         KEEPALIVED,
-        /** The address is one of the host's own, or a program that can't be seen from here has added it. */
+        /** The address is one of the host's own, or was added by a program that this process cannot see. */
         HOST
     }
 
@@ -37,9 +37,9 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
     }
 
     /**
-     * Returns an advert of the MASTER that this host must join; empty if nobody has the address.
+     * Returns an advertisement of the MASTER that this host must join; empty if the VIP is unused.
      *
-     * @param requestedId the virtual router id that was requested
+     * @param requestedId the virtual router ID that was requested
      * @param unicast whether unicast was requested
      * @throws InitRefusedException if this host can't join safely
      */
@@ -84,7 +84,7 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
         }
     }
 
-    /** Tells how {@code init} gets the configuration of a keepalived that runs in a container. */
+    /** Explains how to give {@code init} the configuration of a keepalived that runs in a container. */
     public static String describeMissingKeepalivedConf() {
         return "There is no " + DefaultPaths.KEEPALIVED_CONF
                 + " on this host. If keepalived runs in a container, copy its"
@@ -104,7 +104,7 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
         }
     }
 
-    /** Refuses any mismatch that would make routers ignore each other's adverts and both become MASTER. */
+    /** Rejects any mismatch that would make routers ignore each other's advertisements and both become MASTER. */
     private static void requireJoinable(
             ObservedAdvert master,
             List<ObservedAdvert> advertsForVip,
@@ -123,7 +123,7 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
                                 + " password. Make these settings match on both hosts first");
             }
         }
-        // Empty means that the authentication cannot be copied from the advert, not that there is none.
+        // Empty means that the authentication cannot be copied from the advertisement, not that there is none.
         if (master.settings().authentication().isEmpty()) {
             throw new InitRefusedException(
                     InitRefusal.ADVERTS_SIGNED,
@@ -146,8 +146,8 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
     }
 
     /**
-     * Refuses an advert that also lists this host's own address or its gateway. Adverts can be forged, and managing
-     * such an address as a virtual one would disconnect this host.
+     * Rejects an advertisement that also lists this host's own address or its gateway. Advertisements can be forged,
+     * and managing such an address as a VIP would disconnect this host.
      */
     public static void requireSafeAddresses(ObservedAdvert master, IpAddress vip, HostSurvey host)
             throws InitRefusedException {

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes each event as a line to a FIFO, in keepalived's format: {@code INSTANCE "VI_1" MASTER 100}. No reader is
- * required: the kernel's pipe (64 KiB) and a {@link EventBacklog} buffer the lines. {@code LOST 3} marks three dropped
+ * required: the kernel's pipe (64 KiB) and an {@link EventBacklog} buffer the lines. {@code LOST 3} marks three dropped
  * lines.
  */
 final class EventFifo implements AutoCloseable {
@@ -61,7 +61,7 @@ final class EventFifo implements AutoCloseable {
     private void writeEvents(Runnable onDrop) {
         try (FileChannel fifo = open(path)) {
             for (Optional<EventBacklog.Entry> entry = backlog.take(); entry.isPresent(); entry = backlog.take()) {
-                // Shorter than PIPE_BUF: the kernel writes all of it or nothing.
+                // The lines are shorter than PIPE_BUF, so the kernel writes them atomically.
                 ByteBuffer lines = ByteBuffer.wrap(format(entry.get()).getBytes(StandardCharsets.UTF_8));
                 while (lines.hasRemaining()) {
                     fifo.write(lines);
@@ -108,7 +108,7 @@ final class EventFifo implements AutoCloseable {
         if (!Files.readAttributes(path, BasicFileAttributes.class).isOther()) {
             throw new IOException("the path exists and is not a FIFO");
         }
-        // Also open for reading: then open does not block, and a reader that leaves causes no broken pipe.
+        // Open the FIFO for reading too, so that opening does not block, and a reader that exits causes no broken pipe.
         return FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 }

@@ -26,14 +26,14 @@ public final class EventPublisher implements AutoCloseable {
         this.capacity = capacity;
     }
 
-    /** Passes an event on. Never blocks; may be called on the event loop. */
+    /** Queues an event for the FIFO. Never blocks, so it may be called on the event loop. */
     public synchronized void publish(NotifyEvent event) {
         if (fifo != null) {
             fifo.backlog().add(event);
         }
     }
 
-    /** Sets the FIFO, or none, and creates it if needed. Does nothing if the path is unchanged. */
+    /** Switches to a FIFO, which is created if necessary, or to none. Does nothing if the path is unchanged. */
     public void writeTo(Optional<Path> path) {
         EventFifo old;
         synchronized (this) {

@@ -73,7 +73,7 @@ final class HookQueue {
      * Queues the hooks and returns at once.
      *
      * @param eventArguments appended to each hook's own arguments
-     * @param maxWait how long from now a hook waits for the previous one at most
+     * @param maxWait the longest time, counted from now, that a hook waits for the previous one
      */
     synchronized void add(NotifyEvent event, List<Hook> hooks, List<String> eventArguments, Duration maxWait) {
         if (closed) {
@@ -141,7 +141,7 @@ final class HookQueue {
     /**
      * Waits for all hooks. After the time limit, kills running hooks and drops waiting ones.
      *
-     * @param nanos how long to wait; 0 or less: not at all
+     * @param nanos how long to wait, or 0 or less for no wait
      */
     void awaitTermination(long nanos) throws InterruptedException {
         List<Thread> unfinished;

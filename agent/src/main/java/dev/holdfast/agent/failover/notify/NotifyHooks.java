@@ -43,7 +43,7 @@ public final class NotifyHooks {
     /**
      * Replaces all hooks. Does not affect hooks that are already running or waiting.
      *
-     * @param bySubject by {@link NotifyEvent#subject}
+     * @param bySubject the hooks, keyed by {@link NotifyEvent#subject}
      */
     public void replaceHooks(Map<String, NotifyConfig> bySubject) {
         hooks = Map.copyOf(bySubject);
@@ -78,8 +78,8 @@ public final class NotifyHooks {
     }
 
     /**
-     * Queues the hooks for the end of a split brain, in which a competing MASTER has stepped down. The regular
-     * MASTER hooks are not run again, because they may not be idempotent.
+     * Queues the hooks for the end of a split-brain, in which a competing MASTER has stepped down. The regular MASTER
+     * hooks are not run again, because they may not be idempotent.
      */
     public void onRivalGone(NotifyEvent event) {
         NotifyConfig config = hooks.getOrDefault(event.subject(), NotifyConfig.EMPTY);

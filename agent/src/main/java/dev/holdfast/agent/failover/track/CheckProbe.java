@@ -32,7 +32,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * The probe reports a result by then, but the next check starts only after this one has ended.
  */
 record CheckProbe(CheckConfig config) implements Probe.Configured {
-    /** A health page is small. A larger response comes from the wrong service. */
+    /** A health endpoint returns a small response, so anything larger indicates the wrong service. */
     private static final long MAX_BODY_BYTES = 1 << 20;
 
     @Override
@@ -69,7 +69,7 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
     }
 
     private static ProbeResult connect(InetSocketAddress resolved) throws IOException {
-        // An interrupt at the deadline closes the socket of a virtual thread: it needs no time-out of its own.
+        // No timeout is needed, because interrupting a virtual thread at the deadline closes its socket.
         HalfOpenSocket.connect(resolved, Duration.ZERO).close();
         return ProbeResult.of(true, "connected");
     }

@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the healer's latest Swarm snapshot to each {@link SwarmProbe}, so that the probes need not poll Docker
+ * Passes the reconciler's latest Swarm snapshot to each {@link SwarmProbe}, so that the probes need not poll Docker
  * themselves. This class is thread-safe.
  */
 public final class LatestSwarmSnapshot {
@@ -20,9 +20,8 @@ public final class LatestSwarmSnapshot {
      * The result of one poll of the local Docker daemon, with the context needed to evaluate it.
      *
      * @param beforeFirstSwarm whether this host has never been in a Swarm
-     * @param othersLeadOrCanHeal whether another agent sees a Swarm leader, or is MASTER and able to heal
-     * @param shouldNotPreempt whether this host, while it sees no leader, should leave the virtual address to another
-     *     MASTER
+     * @param othersLeadOrCanHeal whether another agent sees a Swarm leader, or is MASTER and able to recover the Swarm
+     * @param shouldNotPreempt whether this host, while it sees no leader, should leave the VIP to another MASTER
      */
     record Poll(
             SwarmSnapshot snapshot,

@@ -47,7 +47,7 @@ sealed interface Probe permits Probe.Configured, InterfaceProbe, SwarmProbe {
      * Checks once, and returns when the next check may start.
      *
      * @param onResult receives the result once; not called if there is no result
-     * @throws IOException if an error prevents a result; the last result stays
+     * @throws IOException if an error prevents a result; the previous result is then kept
      */
     void check(Consumer<ProbeResult> onResult) throws IOException, InterruptedException;
 

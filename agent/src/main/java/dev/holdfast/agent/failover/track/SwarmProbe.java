@@ -18,29 +18,29 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether the local Swarm node is healthy enough to hold a virtual address. It evaluates the snapshots that
- * the healer takes, instead of polling Docker itself. A check has one of four outcomes:
+ * Checks whether the local Swarm node is healthy enough to own a VIP. It evaluates the snapshots that the reconciler
+ * takes, instead of polling Docker itself. A check has one of four outcomes:
  *
  * <ul>
  *   <li>Healthy.
- *   <li>Healthy without preemption: the host takes the address if there is no MASTER, but never from a MASTER.
+ *   <li>Healthy without preemption: the host takes the VIP if there is no MASTER, but never from a MASTER.
  *   <li>Unhealthy, which puts the VRRP instance into FAULT after {@link #FALL} such results in a row.
- *   <li>No result, so the tracker keeps its state. Examples are a leader election, a starting manager, and a
- *       Docker socket that this process may not open.
+ *   <li>No result, so the tracker keeps its state. Examples are a leader election, a starting manager, and a Docker
+ *       socket that this process may not open.
  * </ul>
  *
- * <p>Only a VRRP MASTER heals the Swarm. If a lost quorum put every host into FAULT, no host would heal it. A node
- * without a leader therefore counts as healthy as long as its Docker daemon responds. The exception is a host that
+ * <p>Only a VRRP MASTER recovers the Swarm. If a lost quorum put every host into FAULT, no host would recover it. A
+ * node without a leader therefore counts as healthy as long as its Docker daemon responds. The exception is a host that
  * has lost its Swarm address while another host can take over; see {@link #checkLostAddress}.
  */
 final class SwarmProbe implements Probe {
-    /** The {@link ProbeResult#value} of a host that is healthy, but must not take the address from another MASTER. */
+    /** The {@link ProbeResult#value} of a host that is healthy, but must not take the VIP from another MASTER. */
     static final int MUST_NOT_PREEMPT = 1;
 
     private static final int RISE = 2;
     private static final int FALL = 3;
 
-    /** The healer polls a failing Docker daemon every 2 s, so a longer gap means that a request is hanging. */
+    /** The reconciler polls a failing Docker daemon every 2 s, so a longer gap means that a request is hanging. */
     private static final Duration POLL_OVERDUE = Duration.ofSeconds(3);
 
     private final String name;
@@ -99,9 +99,10 @@ final class SwarmProbe implements Probe {
     }
 
     /**
-     * Repeats the last failure while the next poll is overdue. When Docker restarts, one poll fails and the next
-     * one blocks for ten seconds or more. Without the repetition, the tracker would not reach {@link #FALL}
-     * failures in that time, and the failover would be delayed.
+     * Repeats the last failure while the next poll is overdue. When Docker restarts, one poll fails and the next one
+     * blocks for ten seconds or more, because Docker opens its socket early but only serves the API after it has
+     * restored its containers (Moby's {@code Daemon.restore}). Without the repetition, the tracker would not reach
+     * {@link #FALL} failures in that time, and the failover would be delayed.
      */
     static Optional<ProbeResult> checkOverduePoll(LatestSwarmSnapshot.Poll lastPoll, SwarmTracking tracking) {
         if (lastPoll.beforeFirstSwarm() && tracking == SwarmTracking.AUTO) {
@@ -148,8 +149,8 @@ final class SwarmProbe implements Probe {
     }
 
     /**
-     * Fails if this host no longer has the IP address under which it joined the Swarm, and another host can take
-     * over. Such a node is cut off from its overlay networks and cannot heal the Swarm.
+     * Fails if this host no longer has the IP address under which it joined the Swarm, and another host can take over.
+     * Such a node is cut off from its overlay networks and cannot recover the Swarm.
      */
     static Optional<ProbeResult> checkLostAddress(
             LatestSwarmSnapshot.Poll poll, Set<InetAddress> vips, LocalAddresses host) {
@@ -157,7 +158,7 @@ final class SwarmProbe implements Probe {
         Optional<InetAddress> nodeAddress = snapshot.nodeIp();
         // A manager whose address has changed is a worker for some time before it rejoins.
         boolean affectedState = snapshot.state() == SwarmState.NO_LEADER || snapshot.state() == SwarmState.WORKER;
-        // If the node address is a virtual address, a host in FAULT would never get it back.
+        // If the node address is a VIP, a host in FAULT would never get it back.
         if (!affectedState || nodeAddress.isEmpty() || vips.contains(nodeAddress.get())) {
             return Optional.empty();
         }
@@ -170,7 +171,7 @@ final class SwarmProbe implements Probe {
     }
 
     private static Optional<ProbeResult> checkWithoutLeader(LatestSwarmSnapshot.Poll poll) {
-        // For example, the MASTER has healed the Swarm, and this host cannot serve until it has rejoined.
+        // For example, the MASTER has recovered the Swarm, and this host cannot serve until it has rejoined.
         if (poll.shouldNotPreempt().getAsBoolean()) {
             return healthyWithoutPreemption("no leader, so this host does not preempt another MASTER");
         }
@@ -184,7 +185,8 @@ final class SwarmProbe implements Probe {
             return unhealthy("this node is not in the leader's node list");
         }
         SwarmNode node = self.get();
-        // After a change of leader every node is "unknown" for a while. That does not mean down.
+        // A new leader marks live nodes Unknown until they register again (SwarmKit's Dispatcher.markNodesUnknown), so
+        // that state does not count as a failure.
         boolean lost = node.state() == NodeState.DOWN || node.state() == NodeState.DISCONNECTED;
         if (lost) {
             return unhealthy("node " + node.state().label());

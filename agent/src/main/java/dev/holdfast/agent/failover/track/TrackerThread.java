@@ -24,7 +24,10 @@ final class TrackerThread implements AutoCloseable {
     private final CheckListener checkListener;
     private final RiseFall riseFall;
 
-    /** Whether a reload has changed an existing tracker. Preparing again would overwrite a tracked file. */
+    /**
+     * Whether this tracker replaces another one after a reload. If so, {@link Probe#prepare} is skipped, because it
+     * would overwrite a tracked file.
+     */
     private final boolean replacesAnother;
 
     private final Thread thread;

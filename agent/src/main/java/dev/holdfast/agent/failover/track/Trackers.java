@@ -27,25 +27,27 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs the trackers (health checks) and computes the effective VRRP priority of each instance from their
- * results. A tracker runs only once even if several instances use it. A tracker without a result has no effect.
+ * Runs the trackers (health checks) and computes the effective VRRP priority of each instance from their results. A
+ * tracker runs only once even if several instances use it. A tracker without a result has no effect.
  *
- * <p>A host that has just started must not take the address from a healthy host before it knows its own health.
- * So an instance does not preempt until all its trackers have a result, or {@link #FIRST_RESULTS_TIMEOUT} has
- * passed.
+ * <p>A host that has just started must not take the VIP from a healthy host before it knows its own health. So an
+ * instance does not preempt until all its trackers have a result, or {@link #FIRST_RESULTS_TIMEOUT} has passed.
  *
  * <p>A {@link Probe} defines what a tracker checks, and a {@link TrackerReference} gives its weight for one instance.
  *
  * <p>Each tracker has its own {@link TrackerThread}, which calls {@link #publish()} when its result changes. That
  * recomputes all priorities and passes the changed ones to the listener. Two other inputs act like failed trackers:
- * maintenance causes a fault, and another host that serves better ({@link #setFitness}) lowers the priority. All of
- * this runs under this object's lock, which guards the mutable fields.
+ * maintenance mode causes a fault, and another host that is better able to serve the VIP ({@link #setFitness}) lowers
+ * the priority. All of this runs under this object's lock, which guards the mutable fields.
  */
 public final class Trackers implements AutoCloseable {
-    /** The wait for trackers at shutdown. It is short, because it delays the hand-over of the addresses. */
+    /** The wait for trackers at shutdown. It is short, because it delays the handover of the VIPs. */
     private static final Duration STOP_TIMEOUT = Duration.ofMillis(500);
 
-    /** Longer than a manager needs to rejoin its Swarm. A tracker with no result by then may never have one. */
+    /**
+     * How long a new instance waits for the first results of its trackers. This is longer than a manager needs to
+     * rejoin its Swarm, so a tracker that has no result by then may never have one.
+     */
     private static final Duration FIRST_RESULTS_TIMEOUT = Duration.ofMinutes(2);
 
     private final BiConsumer<String, EffectivePriority> listener;
@@ -114,13 +116,13 @@ public final class Trackers implements AutoCloseable {
         interfaces.update(name, state);
     }
 
-    /** Records how well this host would serve at each instance's addresses, compared with the other hosts. */
+    /** Records how well this host would serve each instance's VIPs, compared with the other hosts. */
     public synchronized void setFitness(Map<String, AddressTracking.Fitness> byInstance) {
         fitness = Map.copyOf(byInstance);
         publish();
     }
 
-    /** Adds a fault to every instance, or removes it. */
+    /** Enters maintenance mode, which puts every instance into FAULT, or leaves it. */
     public synchronized void setMaintenance(boolean on) {
         maintenance = on;
         publish();
@@ -204,7 +206,7 @@ public final class Trackers implements AutoCloseable {
         return readings;
     }
 
-    /** Returns a synthetic tracker with the maximum penalty if another host would serve the instance's addresses better. */
+    /** Returns a synthetic tracker with the maximum penalty if another host would serve the instance's VIPs better. */
     private Optional<TrackerEffect> servicePenalty(InstanceConfig instance) {
         if (fitness.get(instance.name()) != AddressTracking.Fitness.OUTDONE) {
             return Optional.empty();
@@ -225,7 +227,7 @@ public final class Trackers implements AutoCloseable {
     }
 
     /**
-     * Indexes the statuses. Swarm trackers with different settings share an id, and a DOWN status then takes
+     * Indexes the statuses. Swarm trackers with different settings share an ID, and a DOWN status then takes
      * precedence.
      */
     private static Map<TrackerId, TrackerStatus> statusById(Collection<TrackerThread> trackers) {

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks by ARP whether a host on the local network is up. Unlike ping, ARP is not dropped by host firewalls.
- * Healing uses these probes before it concludes that the other Swarm managers are down.
+ * Self-healing uses these probes before it concludes that the other Swarm managers are down.
  */
 public final class ArpProbes {
     private static final Logger LOG = LoggerFactory.getLogger(ArpProbes.class);
@@ -26,8 +26,8 @@ public final class ArpProbes {
     private ArpProbes() {}
 
     /**
-     * Returns whether a witness responds. A witness is a third device, such as the gateway, whose response shows
-     * that this host is not cut off from the network.
+     * Returns whether a witness responds. A witness is a third device, such as the gateway, whose response shows that
+     * this host is not isolated from the network.
      */
     public static boolean isWitnessReachable(InetAddress witness, Duration timeout) {
         return probeOrWarn(witness, () -> ArpPing.answers(ip(witness), timeout));

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks whether this host is MASTER of at least one VRRP instance, and notifies a listener when that changes.
- * Healing depends on it, because only a MASTER may repair the Swarm. This class is thread-safe.
+ * Self-healing depends on it, because only a MASTER may repair the Swarm. This class is thread-safe.
  */
 public final class MasterStateTracker {
 

@@ -34,7 +34,7 @@ public final class PriorityLog {
         this.publisher = publisher;
     }
 
-    /** Takes an instance's effective priority, and reports it if it changed. */
+    /** Records an instance's effective priority, and reports it if it has changed. */
     public synchronized void update(VrrpConfig config, String name, int priority) {
         config.findInstance(name).ifPresent(instance -> {
             Integer before = lastPriorities.put(name, priority);

@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Generates a VRRP instance, called a service router, for each address that services may claim with the
- * {@code holdfast.address} label. A service router copies its interface, peers and keys from the closest
- * configured instance, its template. All methods are pure functions.
+ * Generates a VRRP instance, called a service router, for each service VIP, which a service claims with the
+ * {@code holdfast.address} label. A service router copies its interface, peers and keys from the closest configured
+ * instance, its template. All methods are pure functions.
  */
 public final class ServiceRouters {
     /** The space prevents name clashes, because configured instance names cannot contain one. */
@@ -40,14 +40,14 @@ public final class ServiceRouters {
     private ServiceRouters() {}
 
     /**
-     * Returns whether an instance name belongs to a service router. Such an instance is in FAULT whenever its
-     * service runs on another host, and being its MASTER does not entitle a host to heal the Swarm.
+     * Returns whether an instance name belongs to a service router. Such an instance is in FAULT whenever its service
+     * runs on another host, and being its MASTER does not entitle a host to recover the Swarm.
      */
     public static boolean isServiceRouter(String name) {
         return name.startsWith(NAME_PREFIX);
     }
 
-    /** Returns the service routers. An address is skipped if another instance already uses it or its router id. */
+    /** Returns the service routers. A VIP is skipped if another instance already uses it or its router ID. */
     public static List<InstanceSpec> of(List<InstanceSpec> configured, List<AllowedAddress> allowed) {
         List<InstanceSpec> instances = new ArrayList<>(configured);
         for (AllowedAddress entry : allowed) {
@@ -62,12 +62,12 @@ public final class ServiceRouters {
         return List.copyOf(instances.subList(configured.size(), instances.size()));
     }
 
-    /** Returns whether the address is one of the instance's virtual addresses. */
+    /** Returns whether the address is one of the instance's VIPs. */
     public static boolean hasAddress(InstanceSpec spec, IpAddress address) {
         return spec.allAddresses().anyMatch(vip -> vip.address().equals(address));
     }
 
-    /** Returns the configured instance whose virtual address shares the longest prefix with the given address. */
+    /** Returns the configured instance whose VIP shares the longest prefix with the given address. */
     public static Optional<InstanceSpec> findTemplate(List<InstanceSpec> configured, IpAddress address) {
         return configured.stream()
                 .filter(spec -> spec.family() == address.family())
@@ -94,7 +94,7 @@ public final class ServiceRouters {
                 .advertInterval(lossy ? Duration.ofSeconds(1) : ADVERT_INTERVAL)
                 .downTimerAdverts(lossy ? template.downTimerAdverts() : MISSED_ADVERTS)
                 .vipLifetime(ADDRESS_LIFETIME)
-                // Avoid needless moves, because each move resets the open connections.
+                // Avoid needless failovers, because each one resets the open connections.
                 .preempt(false)
                 // Without a subnet prefix, the kernel never picks the address as the source of outgoing connections.
                 .addresses(List.of(VipAddress.parse(address.toString())))

@@ -51,13 +51,13 @@ public interface VrrpEngineApi {
     /** Lets an instance preempt again after {@link #handOver}. */
     CompletableFuture<Void> standForElection(String instance);
 
-    /** Warms up the JVM with dummy take-overs, so that a real one runs compiled code. */
+    /** Warms up the JVM with dummy takeovers, so that a real one runs compiled code. */
     void rehearse(int takeOvers);
 
-    /** Hands all addresses over and then stops. */
+    /** Hands over all VIPs, and then stops. */
     CompletableFuture<Void> leave(Duration timeout);
 
-    /** Releases all addresses and stops immediately. */
+    /** Releases all VIPs and stops immediately. */
     CompletableFuture<Void> stop();
 
     /**

@@ -15,13 +15,15 @@ import java.net.Socket;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Runs against the real kernel. A listening socket that the test does not read plays Docker's placeholder. */
+/**
+ * Tests the gateway against the real kernel. A listening socket that never accepts stands in for Docker's placeholder.
+ */
 class LinuxHostGatewayTest {
     private final LinuxHostGateway host =
             new LinuxHostGateway(SwarmConfig.DEFAULT_DOCKER_HOST, (_, _) -> OverlayOutcome.UNTESTED);
 
     @Test
-    void takesLocalSocketAtMeshPortForPlaceholder() throws IOException {
+    void detectsPlaceholderAtIngressPort() throws IOException {
         Endpoint port;
         try (ServerSocket placeholder = new ServerSocket(0)) {
             port = new Endpoint("127.0.0.1", placeholder.getLocalPort());
@@ -32,7 +34,7 @@ class LinuxHostGatewayTest {
     }
 
     @Test
-    void takesSocketInHostModeForPlaceholderOnlyWhileClientWaits() throws IOException {
+    void detectsPlaceholderAtHostModePortOnlyWhileClientIsWaiting() throws IOException {
         try (ServerSocket server = new ServerSocket(0)) {
             Endpoint port = new Endpoint("127.0.0.1", server.getLocalPort());
             assertThat(host.endsAtPlaceholder(port, /* inMesh= */ false)).isFalse();
@@ -56,7 +58,7 @@ class LinuxHostGatewayTest {
     }
 
     @Test
-    void takesTimeOutForNoEvidenceDespiteBacklog() throws IOException {
+    void doesNotTreatTimeoutAsPlaceholderDespiteBacklog() throws IOException {
         // Linux queues one connection more than the backlog.
         try (ServerSocket placeholder = new ServerSocket(0, /* backlog= */ 1);
                 Socket _ = new Socket(InetAddress.ofLiteral("127.0.0.1"), placeholder.getLocalPort());

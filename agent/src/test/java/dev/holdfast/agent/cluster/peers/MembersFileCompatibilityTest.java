@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Freezes the state file in which {@link Membership} saves the cluster's members and settings, so that an upgraded
- * agent can still read it. The file contains hashes of the cluster's tokens, so this also freezes their derivation.
+ * agent can still read it. The file contains hashes of the cluster tokens, so this also freezes their derivation.
  */
 class MembersFileCompatibilityTest {
     private static final String FILE_NAME = "members";

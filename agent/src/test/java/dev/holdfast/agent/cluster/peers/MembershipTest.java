@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests how agent "a" stores and merges the member list. All instances in a test share one state folder, so each
+ * Tests how agent "a" stores and merges the member list. All instances in a test share one state directory, so each
  * call of {@link #startAgent} simulates a restart.
  *
  * <p>A token is rotated by restarting first with both tokens and then with only the new one. The agent then rebuilds
@@ -139,7 +139,7 @@ class MembershipTest {
         "10.0.0.80, 10.0.0.3", // a different VIP
         "10.0.0.70, 10.0.0.9", // the same VIP, but on hosts that were never members
     })
-    void bringsNothingIntoDifferentCluster(String vip, String seed) throws ControlException {
+    void discardsMembersAndSettingsWhenMovedToDifferentCluster(String vip, String seed) throws ControlException {
         startConfiguredCluster();
 
         Membership moved = startAgent(new ClusterIdentity(
@@ -184,10 +184,10 @@ class MembershipTest {
     }
 
     @Test
-    void remembersAGoodbyeAcrossARestart() {
+    void remembersPlannedShutdownAcrossRestart() {
         Membership first = startAgent(OLD_TOKEN);
         first.merge("b", MemberList.EMPTY.join("b", detailsOfHost(2)), NO_TOKEN_IDS);
-        first.recordGoodbye("b");
+        first.recordPlannedShutdown("b");
 
         assertThat(startAgent(OLD_TOKEN).list().entry("b").flatMap(Member::absence))
                 .map(Member.Absence::justJoined)
@@ -195,7 +195,7 @@ class MembershipTest {
     }
 
     @Test
-    void runningAgentEndsItsOwnAbsenceOnAllHosts() {
+    void runningAgentClearsItsOwnAbsenceOnAllHosts() {
         Membership membership = startAgent(OLD_TOKEN);
         MemberList ofPeer =
                 membership.list().withAbsence("a", Optional.of(new Member.Absence(/* justJoined= */ true, 1)));

@@ -39,16 +39,19 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Puts an unknown constant and an unknown field into every place of every golden file, as a later version might. */
+/**
+ * Tests forward compatibility, by inserting an unknown constant or an unknown field at every position of every golden
+ * file, as a later version might.
+ */
 class NewerVersionTest {
     private static final String UNKNOWN = "FROM_THE_FUTURE";
     private static final Path AGENT = Path.of("src/test/resources/golden");
-    private static final Path HEALER = Path.of("../swarm-heal").resolve(AGENT);
+    private static final Path SWARM_HEAL = Path.of("../swarm-heal").resolve(AGENT);
 
     @TempDir
-    static Path folder;
+    static Path tempDir;
 
-    /** A golden file, the types whose constants it holds, and the product's reader for one of its documents. */
+    /** A golden file, the types whose enum constants it contains, and the production code that reads its documents. */
     record Format(Path file, List<Class<?>> types, ThrowingConsumer<String> reader) {
         @Override
         public String toString() {
@@ -77,14 +80,14 @@ class NewerVersionTest {
                 document("history.jsonl", Class.forName(history + "LogEntry")),
                 document("history-sync.json", Class.forName(history + "EventLog$SyncMessage")),
                 stateFile(AGENT.resolve("members"), Membership.SavedState.class),
-                stateFile(HEALER.resolve("memory.json"), PersistentState.class),
-                stateFile(HEALER.resolve("memory-initial.json"), PersistentState.class),
-                stateFile(HEALER.resolve("join-tokens"), JoinTokens.class),
+                stateFile(SWARM_HEAL.resolve("memory.json"), PersistentState.class),
+                stateFile(SWARM_HEAL.resolve("memory-initial.json"), PersistentState.class),
+                stateFile(SWARM_HEAL.resolve("join-tokens"), JoinTokens.class),
                 stateFile(
-                        HEALER.resolve("kept-specs.json"), Class.forName("dev.holdfast.swarm.sense.SpecArchive$State")),
-                new Format(HEALER.resolve("heal-journal.jsonl"), journal, json -> readJournal(json, 1)),
-                new Format(HEALER.resolve("journal-results.jsonl"), journal, json -> readJournal(json, 1)),
-                new Format(HEALER.resolve("journal-notes.jsonl"), journal, json -> readJournal(json, 0)));
+                        SWARM_HEAL.resolve("kept-specs.json"), Class.forName("dev.holdfast.swarm.sense.SpecArchive$State")),
+                new Format(SWARM_HEAL.resolve("heal-journal.jsonl"), journal, json -> readJournal(json, 1)),
+                new Format(SWARM_HEAL.resolve("journal-results.jsonl"), journal, json -> readJournal(json, 1)),
+                new Format(SWARM_HEAL.resolve("journal-notes.jsonl"), journal, json -> readJournal(json, 0)));
     }
 
     private static Format document(String name, Class<?> type) {
@@ -106,8 +109,8 @@ class NewerVersionTest {
     }
 
     private static void readJournal(String line, int operations) throws IOException {
-        Files.writeString(folder.resolve("heal-journal.jsonl"), line + "\n");
-        assertThat(new Journal(StateFolder.in(folder), HealClock.system(), _ -> {})
+        Files.writeString(tempDir.resolve("heal-journal.jsonl"), line + "\n");
+        assertThat(new Journal(StateFolder.in(tempDir), HealClock.system(), _ -> {})
                         .load()
                         .entries())
                 .hasSize(operations);
@@ -136,13 +139,14 @@ class NewerVersionTest {
         }
     }
 
-    /** Makes one change at a time, runs the check, and takes the change back. */
+    /** Applies one change at a time, runs the check, and reverts the change. */
     private static void mutate(JsonNode node, String path, Set<String> constants, Consumer<String> check) {
         if (!(node instanceof ObjectNode object)) {
             node.forEach(item -> mutate(item, path + "[]", constants, check));
             return;
         }
-        // The object may be a map, so the new field gets a value like the others. An empty map offers none.
+        // The object may be a map, so the new field copies the value of an existing one. Empty objects are skipped
+        // because they have no value to copy, except for those that are known to be records.
         if (!object.isEmpty() || path.equals("/body") || path.equals("/call")) {
             boolean byPort =
                     object.propertyStream().anyMatch(entry -> entry.getKey().matches("\\d+"));
@@ -194,13 +198,13 @@ class NewerVersionTest {
 
     @Test
     void skipsOnlyTheJournalLineOfAnUnknownAction() throws IOException {
-        String line = Files.readAllLines(HEALER.resolve("heal-journal.jsonl")).getFirst();
+        String line = Files.readAllLines(SWARM_HEAL.resolve("heal-journal.jsonl")).getFirst();
 
         readJournal(((ObjectNode) JsonCodec.parse(line)).put("action", UNKNOWN).put("id", "ff") + "\n" + line, 1);
     }
 
     @Test
-    void takesUnknownBlockerAndIntentAsPresent() throws Exception {
+    void treatsUnknownBlockerAndIntentAsPresent() throws Exception {
         JsonNode message = goldenRequest("Report");
         message.withObject("/body/report/healing").put("blocker", UNKNOWN).put("intent", UNKNOWN);
 
@@ -213,7 +217,7 @@ class NewerVersionTest {
     }
 
     @Test
-    void keepsKnownSettingsBesideUnknownOne() throws Exception {
+    void keepsKnownSettingsAndIgnoresUnknownOne() throws Exception {
         JsonNode message = goldenRequest("Members");
         ObjectNode setting = message.at("/body/members/settings/0").deepCopy();
         message.withObject("/body/members").withArrayProperty("settings").add(setting.put("key", UNKNOWN));

@@ -168,9 +168,9 @@ class PeerCodecTest {
                 .isEqualTo(PeerRefusal.MALFORMED);
     }
 
-    /** Fuzzes the decoder: a mutated message must either decode or be refused, and never cause another exception. */
+    /** Fuzzes the decoder: a mutated message must either decode or be rejected, and never cause another exception. */
     @Test
-    void decodesOrRefusesRandomlyMutatedMessages() {
+    void decodesOrRejectsRandomlyMutatedMessages() {
         Random random = new Random(11);
         List<String> seeds = Stream.<String>concat(
                         requests().map(PeerCodec::encode), replies().map(PeerCodec::encode))
@@ -188,7 +188,7 @@ class PeerCodecTest {
                 }
             }
         }
-        // Each message goes to both decoders, so this requires more than half of all attempts to be refused.
+        // Each message goes to both decoders, so this requires more than half of all attempts to be rejected.
         assertThat(refusals).isGreaterThan(iterations);
     }
 
@@ -271,7 +271,7 @@ class PeerCodecTest {
         var router = new AddressReport.Router(
                 address, AddressReport.Kind.CONFIGURED, AddressReport.ElectionRole.LAST_RESORT, Optional.of(address));
         var claim = new AddressReport.Claim(address, name, Claimant.State.UNHEALTHY, ports, ports);
-        // The compared ports, the claimed ones, and one of the mesh.
+        // A host probes the ports that are compared between hosts, the claimed ports, and one ingress port.
         var probe = new AddressReport.PortProbeResult(
                 address,
                 ports.stream()

@@ -229,7 +229,7 @@ class PeerMessengerTest {
     }
 
     @Test
-    void refusesReportInAnotherAgentsName() {
+    void rejectsReportInAnotherAgentsName() {
         awaitReportsFrom(agent("a"), "b", "c");
         assertThat(agent("a").ask("b", new PeerRequest.Report(report("c")), TIMEOUT))
                 .isInstanceOfSatisfying(
@@ -242,7 +242,7 @@ class PeerMessengerTest {
     @Test
     void appliesChangedAndRemovedSecretsOnReload() {
         awaitReportsFrom(agent("a"), "b", "c");
-        // With a different secret, "c" is refused but remains a member.
+        // With a different secret, "c" is rejected but remains a member.
         applySecrets("c", OTHER_SECRET);
         await().until(() -> agent("a").status().refused().get(PeerRefusal.WRONG_TOKEN.label()) > 0
                 && agent("a").status().connected() == 1);

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
  *
  * <p>Hosts are upgraded one at a time, so different versions must understand each other. The JSON uses the Java names
  * of records, components and enum constants, so a rename is a protocol change. Adding an {@link Optional} component is
- * compatible. So is a new enum constant, but an older agent refuses a new type. See {@link GoldenFile} for how
- * to accept an intended change.
+ * compatible. So is a new enum constant, but an older agent rejects a new type. See {@link GoldenFile} for how to
+ * accept an intended change.
  */
 class PeerProtocolCompatibilityTest {
     private static final GoldenFile REQUESTS = new GoldenFile("peer-requests.jsonl");

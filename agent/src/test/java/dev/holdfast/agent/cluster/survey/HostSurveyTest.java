@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests which of the Swarm's nodes {@code holdfast init} takes for hosts of the new cluster. */
+/** Tests which of the Swarm's nodes {@code holdfast init} treats as hosts of the new cluster. */
 class HostSurveyTest {
 
     @Test

@@ -20,9 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests whether {@code holdfast init} treats a scanned virtual address as free, joins its MASTER, or refuses it.
- */
+/** Tests whether {@code holdfast init} treats a scanned VIP as free, joins its MASTER, or refuses it. */
 class VipScanTest {
     private static final IpAddress VIP = IpAddress.parse("10.0.0.70");
     private static final IpAddress OTHER_VIP = IpAddress.parse("10.0.0.71");
@@ -37,7 +35,7 @@ class VipScanTest {
     private static final ObservedAdvert.Settings VERSION_3 = multicast(/* version= */ 3, NO_PASSWORD);
     private static final ObservedAdvert.Settings PASSWORD =
             multicast(/* version= */ 2, Optional.of(new Authentication.Pass("1161")));
-    /** A listener cannot learn the key of signed adverts, so their authentication is unknown. */
+    /** A listener cannot learn the key of signed advertisements, so their authentication is unknown. */
     private static final ObservedAdvert.Settings SIGNED = multicast(/* version= */ 2, Optional.empty());
 
     private static final ObservedAdvert.Settings UNICAST =
@@ -113,7 +111,7 @@ class VipScanTest {
 
     @ParameterizedTest
     @CsvSource({"HOLDFAST", "KEEPALIVED", "HOST"})
-    void refusesAddressThatThisHostAlreadyHolds(VipScan.LocalHolder holder) {
+    void refusesVipThatThisHostAlreadyOwns(VipScan.LocalHolder holder) {
         assertRefused(
                 InitRefusal.ADDRESS_IS_HERE,
                 () -> findMaster(new VipScan(holder, Set.of(), /* respondsToPing= */ false)));
@@ -136,12 +134,12 @@ class VipScanTest {
         return new ObservedAdvert.Settings(version, Duration.ofSeconds(1), authentication, /* unicast= */ false);
     }
 
-    /** Returns HOST_A's advert for the address. */
+    /** Returns HOST_A's advertisement for the address. */
     private static ObservedAdvert advertFor(IpAddress address) {
         return new ObservedAdvert(HOST_A, ROUTER_ID, PRIORITY, Set.of(address), PLAIN);
     }
 
-    /** Returns HOST_A's advert for {@link #VIP}. */
+    /** Returns HOST_A's advertisement for {@link #VIP}. */
     private static ObservedAdvert advertWith(ObservedAdvert.Settings settings) {
         return new ObservedAdvert(HOST_A, ROUTER_ID, PRIORITY, Set.of(VIP), settings);
     }

@@ -24,14 +24,14 @@ class EventPublisherTest {
     private static final int OVERFLOW_COUNT = 30_000;
 
     @TempDir
-    private Path folder;
+    private Path tempDir;
 
     private Path fifo;
     private EventPublisher publisher;
 
     @BeforeEach
     void start() {
-        fifo = folder.resolve("fifo");
+        fifo = tempDir.resolve("fifo");
         publisher = new EventPublisher(CAPACITY);
     }
 
@@ -94,7 +94,7 @@ class EventPublisherTest {
         publisher.writeTo(Optional.of(fifo));
         publisher.writeTo(Optional.of(fifo));
         publisher.publish(new NotifyEvent("VI_1", State.BACKUP, 1));
-        Path other = folder.resolve("other");
+        Path other = tempDir.resolve("other");
         try (BufferedReader reader = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
             assertThat(reader.readLine()).isEqualTo("INSTANCE \"VI_1\" BACKUP 1");
             publisher.writeTo(Optional.of(other));

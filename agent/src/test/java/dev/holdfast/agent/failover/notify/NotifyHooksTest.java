@@ -37,14 +37,14 @@ class NotifyHooksTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @TempDir
-    private Path folder;
+    private Path tempDir;
 
     private Path log;
     private NotifyHooks notifier;
 
     @BeforeEach
     void start() {
-        log = folder.resolve("log");
+        log = tempDir.resolve("log");
         notifier = new NotifyHooks(/* capacity= */ 20, /* mayForce= */ () -> false);
     }
 
@@ -131,7 +131,7 @@ class NotifyHooksTest {
 
     @Test
     void clearsFailureOfRepairedHookDirectory() throws Exception {
-        Path directory = folder.resolve("notify.d");
+        Path directory = tempDir.resolve("notify.d");
         NotifyEvent event = new NotifyEvent("VI_1", State.MASTER, 1);
         notifier.replaceHooks(Map.of("VI_1", forEveryState(ConfigFixtures.hook(directory.toString()))));
 
@@ -156,7 +156,7 @@ class NotifyHooksTest {
     void doesNotRunOtherUsersProgramFromStickyDirectoryAsRoot() throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "the permission check applies only to root");
         // As in /tmp, any user can create files here. The program belongs to the user "nobody".
-        Path sticky = Files.setAttribute(Files.createDirectory(folder.resolve("tmp")), "unix:mode", 01777);
+        Path sticky = Files.setAttribute(Files.createDirectory(tempDir.resolve("tmp")), "unix:mode", 01777);
         Path planted = Files.writeString(sticky.resolve("hook"), "#!/bin/sh\necho ran >" + log + "\n");
         Files.setAttribute(planted, "unix:mode", 0755);
         Files.setAttribute(planted, "unix:uid", 65534);
@@ -171,7 +171,7 @@ class NotifyHooksTest {
 
     @Test
     void runsProgramsOfHookDirectoryInNameOrder() throws Exception {
-        Path directory = Files.createDirectory(folder.resolve("notify.d"));
+        Path directory = Files.createDirectory(tempDir.resolve("notify.d"));
         for (String name : List.of("20-b.sh", "10-a", "30-c")) {
             writeLoggingProgram(directory, name);
         }
@@ -198,7 +198,7 @@ class NotifyHooksTest {
     /** A FAULT hook must not be delayed by long work that the MASTER hook has started. */
     @Test
     void startsNextHookAfterMaxWaitWithoutKillingSlowOne() throws Exception {
-        Path finishMarker = folder.resolve("gate");
+        Path finishMarker = tempDir.resolve("gate");
         Hook slow = ConfigFixtures.hook(shellCommand(
                 "while [ ! -e $1 ]; do sleep 0.02; done; echo late >>$2", finishMarker.toString(), log.toString()));
         List<Hook> masterHooks = List.of(slow);
@@ -217,7 +217,7 @@ class NotifyHooksTest {
     void runsHookAsConfiguredUser() throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "switching users requires root");
         Files.createFile(log);
-        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.setPosixFilePermissions(tempDir, PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.setPosixFilePermissions(log, PosixFilePermissions.fromString("rw-rw-rw-"));
         notifier.replaceHooks(Map.of(
                 "VI_1",
@@ -234,8 +234,8 @@ class NotifyHooksTest {
     @Test
     void skipsWorldWritableProgramInHookDirectoryAsRoot() throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "the permission check applies only to root");
-        Path directory = Files.createDirectory(folder.resolve("notify.d"));
-        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Path directory = Files.createDirectory(tempDir.resolve("notify.d"));
+        Files.setPosixFilePermissions(tempDir, PosixFilePermissions.fromString("rwxr-xr-x"));
         writeLoggingProgram(directory, "20-safe");
         Path worldWritable = writeLoggingProgram(directory, "10-open");
         Files.setPosixFilePermissions(worldWritable, PosixFilePermissions.fromString("rwxrwxrwx"));

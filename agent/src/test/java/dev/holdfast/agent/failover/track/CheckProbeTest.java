@@ -240,9 +240,9 @@ class CheckProbeTest {
     @ParameterizedTest
     @CsvSource({"false, UP", "true, DOWN"})
     void acceptsSelfSignedCertificateOnlyWithoutVerification(
-            boolean verify, RiseFall.State expected, @TempDir Path folder) throws Exception {
+            boolean verify, RiseFall.State expected, @TempDir Path tempDir) throws Exception {
         HttpsServer server = HttpsServer.create(loopback(), 0);
-        server.setHttpsConfigurator(new HttpsConfigurator(selfSigned(folder)));
+        server.setHttpsConfigurator(new HttpsConfigurator(selfSigned(tempDir)));
         server.createContext("/", exchange -> {
             exchange.sendResponseHeaders(200, NO_BODY);
             exchange.close();
@@ -261,14 +261,14 @@ class CheckProbeTest {
     }
 
     @Test
-    void trustsAuthorityFromHostBundle(@TempDir Path folder) throws Exception {
+    void trustsAuthorityFromHostBundle(@TempDir Path tempDir) throws Exception {
         // Without a bundle, the JDK's authorities are trusted. Borrow one of them as the bundle's only entry.
         X509Certificate authority = trusted(List.of())[0];
         Path bundle = Files.writeString(
-                folder.resolve("ca.crt"),
+                tempDir.resolve("ca.crt"),
                 "# A comment, as on RHEL\n-----BEGIN CERTIFICATE-----\n%s\n-----END CERTIFICATE-----\n"
                         .formatted(Base64.getMimeEncoder().encodeToString(authority.getEncoded())));
-        assertThat(trusted(List.of(folder.resolve("none"), bundle))).containsExactly(authority);
+        assertThat(trusted(List.of(tempDir.resolve("none"), bundle))).containsExactly(authority);
     }
 
     private static X509Certificate[] trusted(List<Path> bundles) throws Exception {
@@ -360,8 +360,8 @@ class CheckProbeTest {
         return server;
     }
 
-    private static SSLContext selfSigned(Path folder) throws Exception {
-        Path store = folder.resolve("keys.p12");
+    private static SSLContext selfSigned(Path tempDir) throws Exception {
+        Path store = tempDir.resolve("keys.p12");
         Process keytool = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "keytool")
                                 .toString(),

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class FileTrackerTest {
     @TempDir
-    private Path folder;
+    private Path tempDir;
 
     private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
     private final Trackers trackers = TrackerFixtures.trackersPublishingTo(priorities);
@@ -68,7 +68,7 @@ class FileTrackerTest {
     })
     void addsValueTimesWeightToPriority(String text, int weight, boolean reverse, int priority, boolean fault)
             throws IOException {
-        Path file = Files.writeString(folder.resolve("number"), text);
+        Path file = Files.writeString(tempDir.resolve("number"), text);
         track(config(file, Optional.empty(), /* overwrite= */ false), weight, reverse);
         await().until(() -> status().state() == RiseFall.State.UP);
         awaitPriority(new EffectivePriority(priority, fault ? List.of("file f") : List.of()));
@@ -77,28 +77,28 @@ class FileTrackerTest {
     @ParameterizedTest
     @CsvSource({"/dev/null, not a regular file", "/proc/version, not contain a number", "number, symbolic links"})
     void keepsValueAndReportsReasonWhenFileIsUnreadable(Path target, String reason) throws IOException {
-        Path file = Files.writeString(folder.resolve("number"), "5");
+        Path file = Files.writeString(tempDir.resolve("number"), "5");
         trackWithWeightOne(file);
         awaitPriority(priority(105));
         // Replace the file with a link to the target. A link to "number" points to itself.
-        Files.move(Files.createSymbolicLink(folder.resolve("new"), target), file, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(Files.createSymbolicLink(tempDir.resolve("new"), target), file, StandardCopyOption.ATOMIC_MOVE);
         await().until(() -> detail().contains(reason));
         assertThat(status().value()).isEqualTo(5);
         assertThat(status().state()).isEqualTo(RiseFall.State.UP);
-        Files.move(Files.writeString(folder.resolve("new"), "5"), file, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(Files.writeString(tempDir.resolve("new"), "5"), file, StandardCopyOption.ATOMIC_MOVE);
         await().until(() -> detail().equals("value 5"));
     }
 
     @Test
     void followsChangesAndTreatsMissingFileAsZero() throws IOException {
-        Path file = folder.resolve("later").resolve("number");
+        Path file = tempDir.resolve("later").resolve("number");
         trackWithWeightOne(file);
         await().until(() -> status().state() == RiseFall.State.UP);
         assertThat(detail()).isEqualTo("no such file, value 0");
         Files.createDirectory(file.getParent());
         Files.writeString(file, "5\n");
         awaitPriority(priority(105));
-        Files.move(Files.writeString(folder.resolve("new"), "-5\n"), file, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(Files.writeString(tempDir.resolve("new"), "-5\n"), file, StandardCopyOption.ATOMIC_MOVE);
         awaitPriority(priority(95));
         assertThat(status())
                 .isEqualTo(new TrackerStatus("f", TrackerKind.FILE, RiseFall.State.UP, -5, Optional.of("value -5")));
@@ -109,7 +109,7 @@ class FileTrackerTest {
     @ParameterizedTest
     @CsvSource({"''", "seven", "7seven", "0x7", "-"})
     void keepsValueWhenContentIsNotNumeric(String text) throws IOException {
-        Path file = Files.writeString(folder.resolve("number"), "5");
+        Path file = Files.writeString(tempDir.resolve("number"), "5");
         trackWithWeightOne(file);
         awaitPriority(priority(105));
         Files.writeString(file, text);
@@ -119,7 +119,7 @@ class FileTrackerTest {
     /** Opening the FIFO would block the tracker forever, so it would never notice the deletion. */
     @Test
     void doesNotBlockOnFifo() throws Exception {
-        Path fifo = folder.resolve("fifo");
+        Path fifo = tempDir.resolve("fifo");
         assertThat(new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor())
                 .isZero();
         track(
@@ -140,7 +140,7 @@ class FileTrackerTest {
             """)
     void writesInitialValueOnlyIfMissingOrOverwriteIsSet(String existingContent, boolean overwrite, int expected)
             throws IOException {
-        Path file = folder.resolve("number");
+        Path file = tempDir.resolve("number");
         if (existingContent != null) {
             Files.writeString(file, existingContent);
         }
@@ -151,7 +151,7 @@ class FileTrackerTest {
 
     @Test
     void keepsValueAndFileAcrossReload() throws IOException {
-        Path file = folder.resolve("number");
+        Path file = tempDir.resolve("number");
         track(
                 config(file, /* initValue= */ Optional.of(7), /* overwrite= */ true),
                 /* weight= */ 1,

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests process trackers against real processes. Each test runs copies of {@code sleep} under a unique name. */
 class ProcessTrackerTest {
     @TempDir
-    private Path folder;
+    private Path tempDir;
 
     private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
     private final Trackers trackers = TrackerFixtures.trackersPublishingTo(priorities);
@@ -40,7 +40,7 @@ class ProcessTrackerTest {
     void copySleepUnderUniqueName() throws IOException {
         // The name exceeds the kernel's limit of 15 bytes, and differs from the names in concurrent test runs.
         name = "hf" + Long.toString(System.nanoTime() % 1_000_000_000_000L, 36) + "-long-name";
-        program = Files.copy(Path.of("/bin/sleep").toRealPath(), folder.resolve(name));
+        program = Files.copy(Path.of("/bin/sleep").toRealPath(), tempDir.resolve(name));
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 

@@ -31,10 +31,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests how snapshots of the Swarm translate into this host's health, and so into the priority of its VRRP
- * instance.
+ * Tests how snapshots of the Swarm translate into this host's health, and so into the priority of its VRRP instance.
  *
- * <p>"Others can serve" means that another agent sees a Swarm leader or can heal the Swarm. {@code UNKNOWN} means
+ * <p>"Others can serve" means that another agent sees a Swarm leader or can recover the Swarm. {@code UNKNOWN} means
  * that a check yields no result, so the tracker keeps its state.
  */
 @Timeout(60)
@@ -249,7 +248,7 @@ class SwarmProbeTest {
     }
 
     @Test
-    void clearsFaultWhenLeaderIsLostSoThatHostCanHeal() {
+    void clearsFaultWhenLeaderIsLostSoThatHostCanRecoverSwarm() {
         try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
             host.publishUntil(
                     fault(), SwarmState.HAS_LEADER, localFollower(NodeState.DOWN, Availability.ACTIVE), REMOTE_LEADER);
@@ -259,10 +258,10 @@ class SwarmProbeTest {
 
     /** The host must not be in FAULT, because it still has to take over if the MASTER fails. */
     @Test
-    void doesNotPreemptAfterHealUntilRejoined() {
+    void doesNotPreemptAfterRecoveryUntilRejoined() {
         try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
             host.publishUntil(priority(100), SwarmState.NO_LEADER);
-            // The MASTER has healed the Swarm without this host.
+            // The MASTER has recovered the Swarm without this host.
             host.shouldNotPreempt = true;
             EffectivePriority withoutPreemption = new EffectivePriority(100, List.of(), /* inDoubt= */ true);
             host.publishUntil(withoutPreemption, SwarmState.NO_LEADER);

@@ -49,7 +49,7 @@ class TrackersTest {
     private static final InstanceSpec VI_2 = spec("VI_2", /* virtualRouterId= */ 52, /* priority= */ 100);
 
     @TempDir
-    private Path folder;
+    private Path tempDir;
 
     private final Map<String, EffectivePriority> priorities = new ConcurrentHashMap<>();
     private final Trackers trackers = TrackerFixtures.trackersPublishingTo(priorities);
@@ -61,7 +61,7 @@ class TrackersTest {
 
     @Test
     void faultsWhileUnweightedScriptFails() throws Exception {
-        Path healthyMarker = folder.resolve("healthy");
+        Path healthyMarker = tempDir.resolve("healthy");
         Files.createFile(healthyMarker);
         trackers.apply(config(fileCheck("apiserver", healthyMarker), unweighted("apiserver")));
         awaitState("apiserver", RiseFall.State.UP);
@@ -80,7 +80,7 @@ class TrackersTest {
 
     @Test
     void lowersPriorityByWeightWhileScriptFails() throws Exception {
-        Path healthyMarker = folder.resolve("healthy");
+        Path healthyMarker = tempDir.resolve("healthy");
         trackers.apply(config(fileCheck("s", healthyMarker), weighted("s", -30)));
         awaitPriority(priority(70));
         Files.createFile(healthyMarker);
@@ -108,11 +108,11 @@ class TrackersTest {
 
     @Test
     void killsHungScriptBeforeRunningItAgain() {
-        Path starts = folder.resolve("starts");
+        Path starts = tempDir.resolve("starts");
         trackers.apply(config(hangingScript("hung", "echo $$ >>" + starts + "; sleep 600"), unweighted("hung")));
         awaitPriority(faultFrom("script hung"));
         assertThat(firstTrackerDetail("VI_1")).isEqualTo("killed after 300 ms");
-        // Each run logs its process id. Once the third run has begun, the first two must be gone.
+        // Each run logs its process ID. Once the third run has begun, the first two must be gone.
         await().until(() -> readOrEmpty(starts).lines().count() >= 3);
         List<String> pids = readOrEmpty(starts).lines().toList();
         pids.subList(0, 2).forEach(pid -> assertThat(Path.of("/proc", pid)).doesNotExist());
@@ -120,8 +120,8 @@ class TrackersTest {
 
     @Test
     void requiresConsecutiveFailuresToGoDown() throws Exception {
-        Path runs = folder.resolve("runs");
-        Path healthyMarker = Files.createFile(folder.resolve("healthy"));
+        Path runs = tempDir.resolve("runs");
+        Path healthyMarker = Files.createFile(tempDir.resolve("healthy"));
         Command logResult = shellCommand(
                 "if [ -e $1 ]; then echo up >>$2; else echo down >>$2; exit 1; fi",
                 healthyMarker.toString(),
@@ -136,7 +136,7 @@ class TrackersTest {
 
     @Test
     void reportsFailureThresholdWhileStillUp() throws Exception {
-        Path healthyMarker = Files.createFile(folder.resolve("healthy"));
+        Path healthyMarker = Files.createFile(tempDir.resolve("healthy"));
         ScriptConfig tolerant = new ScriptBuilder("s", shellCommand("test -e $1", healthyMarker.toString()))
                 .fall(10_000)
                 .build();
@@ -159,7 +159,7 @@ class TrackersTest {
     @Test
     void failsWorldWritableScriptAsRoot() throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "the permission check applies only to root");
-        Path program = Files.writeString(folder.resolve("check.sh"), "#!/bin/sh\nexit 0\n");
+        Path program = Files.writeString(tempDir.resolve("check.sh"), "#!/bin/sh\nexit 0\n");
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
         trackers.apply(config(script("s", program.toString()), unweighted("s")));
         awaitState("s", RiseFall.State.UP);
@@ -187,7 +187,7 @@ class TrackersTest {
 
     @Test
     void keepsUnchangedTrackerRunningAcrossReload() {
-        Path starts = folder.resolve("starts");
+        Path starts = tempDir.resolve("starts");
         ScriptConfig once = new ScriptBuilder("s", shellCommand("echo run >>$1; exit 1", starts.toString()))
                 .interval(Duration.ofHours(1))
                 .build();
@@ -209,7 +209,7 @@ class TrackersTest {
 
     @Test
     void requiresConsecutiveSuccessesAfterStartingDown() {
-        Path runs = folder.resolve("runs");
+        Path runs = tempDir.resolve("runs");
         ScriptConfig succeeding = new ScriptBuilder("s", shellCommand("echo run >>$1", runs.toString()))
                 .rise(3)
                 .initialState(ScriptConfig.Init.DOWN)
@@ -221,20 +221,20 @@ class TrackersTest {
 
     @Test
     void killsSuspendedScriptAndItsChildAtTimeout() {
-        Path pids = folder.resolve("pids");
+        Path pids = tempDir.resolve("pids");
         trackers.apply(config(
                 hangingScript(
                         "stopped", "sleep 600 & echo $! >>" + pids + "; echo $$ >>" + pids + "; kill -STOP $! $$"),
                 unweighted("stopped")));
         awaitPriority(faultFrom("script stopped"));
-        // Each run logs two process ids. Once the third run has begun, the first two runs must have been killed.
+        // Each run logs two process IDs. Once the third run has begun, the first two runs must have been killed.
         await().until(() -> readOrEmpty(pids).lines().count() >= 6);
         readOrEmpty(pids).lines().limit(4).forEach(pid -> await().until(() -> !Files.exists(Path.of("/proc", pid))));
     }
 
     @Test
     void carriesStateOverToChangedScript() throws Exception {
-        Path healthyMarker = folder.resolve("healthy");
+        Path healthyMarker = tempDir.resolve("healthy");
         trackers.apply(config(fileCheck("s", healthyMarker), weighted("s", -30)));
         awaitPriority(priority(70));
         priorities.clear();
@@ -247,8 +247,8 @@ class TrackersTest {
 
     @Test
     void doesNotRunUnreferencedScript() {
-        Path unusedRuns = folder.resolve("starts");
-        Path trackedRuns = folder.resolve("other");
+        Path unusedRuns = tempDir.resolve("starts");
+        Path trackedRuns = tempDir.resolve("other");
         trackers.apply(ConfigFixtures.vrrp(
                 List.of(instance(VI_1, unweighted("tracked"))),
                 List.of(

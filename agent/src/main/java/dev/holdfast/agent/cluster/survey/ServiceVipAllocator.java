@@ -19,18 +19,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Validates a virtual address that an operator wants to allow for services, and allocates its VRRP virtual
- * router id. The address must be unused and lie in the subnet of a configured VRRP interface. Once it is
- * allowed, a service can claim it with the {@code holdfast.address} label.
+ * Validates a new service VIP, and allocates its VRRP virtual router ID. The address must be unused and lie in the
+ * subnet of a configured VRRP interface. Once it is allowed, a service can claim it with the {@code holdfast.address}
+ * label.
  */
-public final class ServiceAddressAllocator {
-    private ServiceAddressAllocator() {}
+public final class ServiceVipAllocator {
+    private ServiceVipAllocator() {}
 
     /**
-     * Returns the virtual router id for an address. An address that is already allowed or configured keeps its id.
-     * For a new address, this method blocks for a few seconds while it listens for other routers.
+     * Returns the virtual router ID for an address. An address that is already allowed or configured keeps its ID. For
+     * a new address, this method blocks for a few seconds while it listens for other routers.
      *
-     * @throws ControlException if the address is in use or outside the subnet, or if no id is free
+     * @throws ControlException if the address is in use or outside the subnet, or if no ID is free
      */
     public static int allocateRouterId(IpAddress address, HoldfastConfig config, MemberList list)
             throws ControlException, InterruptedException {
@@ -67,7 +67,7 @@ public final class ServiceAddressAllocator {
         probeNetwork(address, survey, nic).forEach(advert -> usedIds.add(advert.virtualRouterId()));
         config.vrrp().specs().forEach(spec -> usedIds.add(spec.virtualRouterId()));
         list.allowedAddresses().forEach(entry -> usedIds.add(entry.routerId()));
-        // Start at the address's last byte, so that concurrent allocations on two hosts choose different ids.
+        // Start at the address's last byte, so that concurrent allocations on two hosts choose different IDs.
         int lastByte = (int) (address.low() & 0xff);
         return RouterId.firstUnused(lastByte, usedIds)
                 .orElseThrow(() -> new ControlException("too-many: this network has no free virtual router ID"));
@@ -100,7 +100,9 @@ public final class ServiceAddressAllocator {
         return setHostBits > 0 && setHostBits < hostBits;
     }
 
-    /** Probes the network and returns the adverts of other routers. Fails if any host already uses the address. */
+    /**
+     * Probes the network and returns the advertisements of other routers. Fails if any host already uses the address.
+     */
     private static Set<ObservedAdvert> probeNetwork(IpAddress address, HostSurvey survey, InterfaceInfo nic)
             throws ControlException, InterruptedException {
         VipScan result;
