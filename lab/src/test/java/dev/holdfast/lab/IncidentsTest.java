@@ -49,7 +49,7 @@ class IncidentsTest {
                 .extracting(Message::title)
                 .containsExactly("m1 is down", RESOLVED + "m1 is reachable again");
         assertThat(messages.getFirst().text())
-                .contains(AgentCluster.VIP + " failed over to m2", "Power on m1")
+                .contains(AgentCluster.VIP + " failed over to m2", "Check that m1 is up and reachable")
                 .doesNotContain("quorum");
         assertThat(messages.getLast().text())
                 .contains("m1 is reachable again after")
@@ -141,7 +141,7 @@ class IncidentsTest {
                 .startsWith(RESOLVED);
         assertThat(messages.getFirst().text())
                 .containsPattern("(forcing|and then force|before it forces) a new cluster")
-                .contains("Power on m1 and m2");
+                .contains("Check that m1 and m2 are up and reachable");
         assertThat(messages.toString()).contains("m1 is reachable again after", "m2 is reachable again after");
     }
 

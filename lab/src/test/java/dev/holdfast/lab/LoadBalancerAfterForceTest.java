@@ -88,7 +88,7 @@ class LoadBalancerAfterForceTest {
                     publishPage(trial);
 
                     lost.forEach(engine -> engine.host().link().cut());
-                    trial.agent(survivor).process().awaitLine("Swarm: restart-docker", SwarmTrial.REUNION);
+                    trial.agent(survivor).process().awaitLine("Holdfast is restarting Docker", SwarmTrial.REUNION);
                     Instant back = Instant.now();
                     lost.forEach(engine -> engine.host().link().restore());
                     trial.assertRecovered(back);
@@ -115,7 +115,7 @@ class LoadBalancerAfterForceTest {
                     AgentProcess agent = trial.agent(survivor);
 
                     loseTheOtherManager(trial);
-                    agent.process().awaitLine("Swarm: restart-docker", SwarmTrial.REUNION);
+                    agent.process().awaitLine("Holdfast is restarting Docker", SwarmTrial.REUNION);
                     Await.until("the engine to stop", SwarmTrial.SOON, () -> !survivor.dockerSucceeds("version"));
                     agent.close();
                     agent.restart();
@@ -139,7 +139,7 @@ class LoadBalancerAfterForceTest {
             trial.configure(survivor, "heal.restart-docker = [\"/bin/false\"]");
             loseTheOtherManager(trial);
             trial.agent(survivor).process().awaitLine("hanging since a forced recovery", SwarmTrial.REUNION);
-            assertThat(trial.agent(survivor).log()).contains("restart-docker failed");
+            assertThat(trial.agent(survivor).log()).contains("error occurred while Holdfast was restarting Docker");
             trial.assertForces(1);
             trial.assertKept(survivor);
         });
@@ -159,7 +159,7 @@ class LoadBalancerAfterForceTest {
 
                     trial.agent(trial.manager(2)).close();
                     trial.manager(2).kill();
-                    agent.process().awaitLine("Swarm: force:", SwarmTrial.REUNION);
+                    agent.process().awaitLine("Holdfast is forcing a new cluster", SwarmTrial.REUNION);
 
                     String slowDown = "for i in $(seq 20); do kill -STOP $0; sleep 0.6; kill -CONT $0; sleep 0.1; done";
                     survivor.host().exec("sh", "-c", slowDown, String.valueOf(survivor.pid()));

@@ -78,7 +78,7 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         Await.until(
                 survivor.host() + " to miss its leader",
                 SwarmTrial.RAFT,
-                () -> trial.logged(survivor, since, line -> line.contains("Swarm: NO_LEADER"))
+                () -> trial.logged(survivor, since, line -> line.contains("is now NO_LEADER"))
                                 .isPresent()
                         || trial.agent(survivor).swarmStateIs("NO_LEADER"));
         Instant known = Instant.now();

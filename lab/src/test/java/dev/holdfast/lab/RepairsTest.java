@@ -43,7 +43,7 @@ class RepairsTest {
                     Swarm.setAvailability(survivor, "w1", "active");
                     trial.agent(first).close();
                     first.kill();
-                    trial.agent(worker).process().awaitLine("Swarm: restart-docker", REPAIR);
+                    trial.agent(worker).process().awaitLine("Holdfast is restarting Docker", REPAIR);
                     awaitAnother(worker, "db", before);
                     Await.untilEqual(
                             "missing answers",
@@ -121,7 +121,7 @@ class RepairsTest {
 
             trial.agent(engine).restart();
 
-            assertCured(trial, "remove-link");
+            assertCured(trial, "remove-link", "Holdfast is removing network interface");
             assertThat(host.exec("ip", "-o", "link")).contains("vx-office");
         });
     }
@@ -340,10 +340,10 @@ class RepairsTest {
         trial.agent(trial.manager(1)).process().awaitLine("the services passed the task and port checks", REPAIR);
     }
 
-    private static void assertCured(SwarmTrial trial, String action) {
+    private static void assertCured(SwarmTrial trial, String action, String logLine) {
         AgentProcess agent = trial.agent(trial.manager(1));
         Instant start = Instant.now();
-        agent.process().awaitLine("Swarm: " + action + ":", REPAIR);
+        agent.process().awaitLine(logLine, REPAIR);
         Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());
         trial.took(action, start);
         assertThat(agent.host()

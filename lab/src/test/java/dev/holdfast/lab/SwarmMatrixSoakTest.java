@@ -80,7 +80,7 @@ class SwarmMatrixSoakTest {
             Dockerd second = trial.manager(2);
             QuorumLoss.loseForGood(trial, List.of(trial.manager(1), second));
             Instant returned = second.host().link().restore();
-            trial.agent(second).process().awaitLine("leave: done", SwarmTrial.REUNION);
+            trial.agent(second).process().awaitLine("has finished taking this node out of the Swarm", SwarmTrial.REUNION);
             SwarmCluster.awaitLeader(trial.managersBut(List.of(trial.manager(1))), SwarmTrial.RAFT);
             trial.took("manager again", returned);
             trial.assertRecovered(trial.manager(1).host().link().restore());

@@ -202,7 +202,7 @@ class IncidentTextsTest {
         step("cube02 boots", cube02::boot, 15);
         status(cube03);
         cluster.run(120);
-        finish("heal", "2 of 3 hosts are down", "cube03 has recovered the Swarm, but shop_db is still affected");
+        finish("heal", "2 of 3 hosts are down", "cube03 has recovered the Swarm, but shop_db is still down");
         assertThat(cluster.messageCount()).isLessThanOrEqualTo(4);
     }
 
@@ -233,7 +233,7 @@ class IncidentTextsTest {
                     database.tiedTo().withLabel(SwarmService.ABANDON_LABEL, "cube02");
                 },
                 60);
-        finish("forget-after-heal", "cube02 is down", "cube03 has recovered the Swarm, but shop_db is still affected");
+        finish("forget-after-heal", "cube02 is down", "cube03 has recovered the Swarm, but shop_db is still down");
     }
 
     @Test
@@ -572,7 +572,7 @@ class IncidentTextsTest {
         finish(
                 "restart-in-outage",
                 "2 of 3 hosts are down",
-                "cube03 has recovered the Swarm, but shop_db is still affected");
+                "cube03 has recovered the Swarm, but shop_db is still down");
     }
 
     private void start() {

@@ -47,10 +47,10 @@ class ManualPolicyTest {
         assertThat(alert.text().lines())
                 .contains(
                         "The Swarm has no leader. Running containers are not affected, but Swarm cannot start or reschedule tasks."
-                                + " Running containers keep running, but tasks of the lost hosts are not replaced."
+                                + " The tasks of the lost hosts are not replaced."
                                 + " Holdfast will not force a new cluster by itself, because the policy on h3 is manual.",
-                        "Action: If the missing managers are really down, and not just cut off by a network partition,"
-                                + " run sudo holdfast heal now   # on h3");
+                        "Action: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, and not just isolated by a network partition,"
+                                + " force one with sudo holdfast heal now   # on h3");
         Await.until(
                 "only the policy to prevent a forced recovery",
                 LIMIT,

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.rules.PlanLog;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Outcomes;
@@ -150,12 +151,12 @@ public final class Journal {
     /** Records and logs the result of an operation. */
     public synchronized ActionHistory.Entry end(ActionHistory.Entry entry, Result result, String message) {
         ActionHistory.Entry ended = entry.end(result, message, clock.timestamp());
-        String action = ended.action().label();
+        String activity = PlanLog.describeActivity(ended.operation());
         count(ended);
         switch (result) {
-            case SUCCESS -> LOG.warn("Swarm: {}: {}", action, message);
-            case FAILURE -> LOG.error("Swarm: {} failed: {}", action, message);
-            default -> LOG.info("Swarm: {} {}: {}", action, result.label(), message);
+            case SUCCESS -> LOG.warn("Swarm: Holdfast has finished {}. Result: {}", activity, message);
+            case FAILURE -> LOG.error("Swarm: An error occurred while Holdfast was {}: {}", activity, message);
+            default -> LOG.info("Swarm: Holdfast has not finished {}. Result: {} ({})", activity, result.label(), message);
         }
         // The interrupt flag is cleared for the write, because file channels fail on an interrupted thread.
         boolean interrupted = Thread.interrupted();
@@ -186,8 +187,8 @@ public final class Journal {
                 history = history.with(entry);
                 count(entry);
                 LOG.warn(
-                        "Swarm: {}: {}, {}",
-                        entry.action().label(),
+                        "Swarm: Holdfast has determined the result of {}: {} ({})",
+                        PlanLog.describeActivity(entry.operation()),
                         entry.result().label(),
                         entry.message());
             }

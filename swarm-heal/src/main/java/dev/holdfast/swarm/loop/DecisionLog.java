@@ -57,7 +57,7 @@ final class DecisionLog {
                 || !lastSnapshot.connectionFault().equals(snapshot.connectionFault());
         lastSnapshot = snapshot;
         if (changed) {
-            LOG.info("Swarm: {} ({})", snapshot.state(), snapshot.detail());
+            LOG.info("Swarm: The state of this node is now {} ({})", snapshot.state(), snapshot.detail());
         }
         round.plans().forEach((rule, plan) -> recordPlan(rule, plan, round.world()));
         serviceLog.record(round);

@@ -193,7 +193,9 @@ final class Executor {
 
     private static Plan watchdogUnavailable(Exception cause) {
         return new Plan.Refuse(
-                Reason.NO_PIN_WATCHDOG, cause.getMessage() + "; run holdfast heal now to recover without the watchdog");
+                Reason.NO_PIN_WATCHDOG,
+                cause.getMessage()
+                        + "; holdfast heal now forces a new cluster without the watchdog, but risks split-brain if the other managers are still running");
     }
 
     private static List<Operation.ServicePin> requiredPins(Plan plan) {

@@ -142,6 +142,9 @@ final class MessageComposer {
                     .filter(failover -> follows(failover, main, problems))
                     .toList();
             lines.add(lines.removeLast() + " " + describeVips(failovers));
+            if (!report.has(FindingCode.SWARM_NO_LEADER) && !report.presence().isCutOff()) {
+                lines.add(describeImpactOfLoss(main.finding(), hostIsDown));
+            }
         }
         lines.addAll(describe(findings.stream()
                 .skip(1)
@@ -154,6 +157,21 @@ final class MessageComposer {
                 .filter(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS)
                 .toList()));
         unsent.stream().map(Problem::cause).distinct().limit(MAX_ITEMS).forEach(cause -> lines.addAll(actions(cause)));
+    }
+
+    /** States the impact of a lost host on a cluster whose Swarm, if it has one, still has a leader. */
+    private String describeImpactOfLoss(Finding lost, boolean hostIsDown) {
+        if (!hostIsDown) {
+            return "Until its agent responds, " + lost.subject() + " may be unable to take over a VIP.";
+        }
+        String hosts = Presence.names(report.presence().down());
+        if (!report.presence().hasLeader()) {
+            return "In the meantime, " + hosts + " cannot take over a VIP.";
+        }
+        return "Any tasks that ran on " + hosts + " are unavailable until Swarm restarts them."
+                + (report.has(FindingCode.NO_FAULT_TOLERANCE)
+                        ? " The Swarm cannot tolerate another manager failure."
+                        : "");
     }
 
     private void addNotices(List<Event> notices) {
@@ -184,7 +202,7 @@ final class MessageComposer {
     private String describeEnd(Alert alert) {
         Optional<String> returned = describeReturn(alert);
         if (isAboutHost(alert) && returned.isEmpty()) {
-            return describeAbsence(alert) + ".";
+            return "Resolved: " + describeOutcome(alert) + ".";
         }
         return Optional.ofNullable(history.ends().get(alert.id()))
                 .map(Event::text)
@@ -197,11 +215,6 @@ final class MessageComposer {
 
     private Optional<String> describeReturn(Alert alert) {
         return Transition.describeReturn(alert.toFinding(), report.presence());
-    }
-
-    /** The alert about a host also ends when the operator forgets the host, or puts it into maintenance mode. */
-    private static String describeAbsence(Alert alert) {
-        return alert.toFinding().subject() + " is no longer reported as unreachable";
     }
 
     private String resolvedTitle(List<Alert> over) {
@@ -217,7 +230,7 @@ final class MessageComposer {
         Optional<Alert> host =
                 alerts.stream().filter(MessageComposer::isAboutHost).findFirst();
         if (host.isPresent()) {
-            return "Resolved: " + describeReturn(host.get()).orElse(describeAbsence(host.get()));
+            return "Resolved: " + describeOutcome(host.get());
         }
         Alert first = alerts.getFirst();
         return "Resolved: " + describeOutcome(first)
@@ -239,8 +252,19 @@ final class MessageComposer {
                 .forEach(problem -> titles.putIfAbsent(problem.key(), report.headline(problem.finding())));
         history.open().stream()
                 .filter(alert -> !resolved.contains(alert))
-                .forEach(alert -> titles.putIfAbsent(alert.key(), alert.title() + " (not confirmed as resolved yet)"));
+                .forEach(alert -> titles.putIfAbsent(alert.key(), describeUndetected(alert)));
         return titles;
+    }
+
+    /** Describes an open alert whose problem is not in the current report. */
+    private String describeUndetected(Alert alert) {
+        boolean hasCleared = problems.find(alert.id())
+                .filter(problem -> problem.goneSince().isPresent() || problem.stage() == Problem.Stage.RESOLVED)
+                .isPresent();
+        return alert.title()
+                + (hasCleared
+                        ? " (this has just cleared, and will be resolved if it does not recur)"
+                        : " (last known state; Holdfast cannot check this at the moment)");
     }
 
     /** A service's outage and its general problem are one item for the reader. */
@@ -262,7 +286,7 @@ final class MessageComposer {
                 : List.of(list(findings.stream().map(Finding::title)));
     }
 
-    /** Returns the end of a recovery's title, such as ", but shop_db is still affected". */
+    /** Returns the end of a recovery's title, such as ", but shop_db is still down". */
     private static String describeLeftovers(List<Problem> unsent) {
         List<String> names = unsent.stream()
                 .map(Problem::finding)
@@ -275,7 +299,13 @@ final class MessageComposer {
             return ", but problems remain";
         }
         String subject = names.size() > MAX_ITEMS ? names.size() + " services" : TextFormat.joinWithAnd(names);
-        return ", but " + subject + (names.size() == 1 ? " is" : " are") + " still affected";
+        boolean allAreDown = unsent.stream()
+                .filter(problem -> problem.outage() || problem.finding().code() == FindingCode.DATA_HOST_UNAVAILABLE)
+                .map(problem -> problem.finding().subject())
+                .toList()
+                .containsAll(names);
+        return ", but " + subject + (names.size() == 1 ? " is" : " are") + " still "
+                + (allAreDown ? "down" : "unhealthy");
     }
 
     /** Says how long the given failovers took, and which hosts own the VIPs unless that is clear from them. */

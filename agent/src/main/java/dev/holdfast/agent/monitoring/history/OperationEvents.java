@@ -72,7 +72,7 @@ final class OperationEvents {
                 String pinKey = key + "/" + pin.serviceId();
                 recentKeys.add(pinKey);
                 if (isNew(pinKey, timeline)) {
-                    Description text = Description.of(self, self + " pinned " + describePins(List.of(pin), " to "))
+                    Description text = Description.of(self, self + " temporarily pinned " + describePins(List.of(pin), " to "))
                             .because(Reason.PIN_NEEDED.text());
                     Duration age = world.now().since(entry.endedAt());
                     events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));
@@ -115,7 +115,9 @@ final class OperationEvents {
                     LocalEvent.Phase.ONE_OFF,
                     Event.Kind.RECOVERED,
                     completedKey,
-                    restartDeferred ? text.and("Docker will be restarted once that does not cost the quorum.") : text,
+                    restartDeferred
+                            ? text.and("Holdfast will restart Docker once it can do so without losing the quorum.")
+                            : text,
                     world.now().since(end)));
         }
         if (isRecorded(completedKey, timeline)) {
@@ -244,7 +246,7 @@ final class OperationEvents {
             case Operation.Join _ -> Optional.of("joined the Swarm");
             case Operation.Demote _ -> Optional.of("demoted " + node);
             case Operation.Remove _ -> Optional.of("removed the node " + node);
-            case Operation.Pin pin -> Optional.of("pinned " + describePins(pin.pins(), " to "));
+            case Operation.Pin pin -> Optional.of("temporarily pinned " + describePins(pin.pins(), " to "));
             case Operation.Unpin unpin -> Optional.of("unpinned " + describePins(unpin.pins(), " from "));
             case Operation.Drain _, Operation.Pause _ ->
                 Optional.of((operation instanceof Operation.Drain ? "drained " : "paused ")

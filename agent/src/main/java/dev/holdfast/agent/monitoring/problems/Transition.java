@@ -1,8 +1,10 @@
 package dev.holdfast.agent.monitoring.problems;
 
 import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.monitoring.status.ServiceList;
+import dev.holdfast.agent.monitoring.status.SwarmMembership;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
@@ -10,6 +12,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -41,7 +44,7 @@ public record Transition(Problem problem, String title, boolean returned, Durati
     public static String describeEnd(Finding finding, String title, ClusterReport report) {
         return describeReturn(finding, report.presence())
                 .or(() -> describeRecovery(finding, report))
-                .orElse("\"" + title + "\" no longer applies");
+                .orElse("\"" + title + "\"");
     }
 
     private static Optional<String> describeRecovery(Finding finding, ClusterReport report) {
@@ -65,7 +68,37 @@ public record Transition(Problem problem, String title, boolean returned, Durati
                     .findFirst()
                     .map(_ -> "Docker is responding again on " + subject);
         }
-        return Optional.empty();
+        return switch (finding.code()) {
+            case HOST_UNREACHABLE -> describeAbsence(subject, report);
+            case NO_MASTER, VIP_NOT_SERVED ->
+                report.findOwner(subject).map(owner -> subject + " is available again on " + owner);
+            case NODE_NOT_REMOVED ->
+                Optional.of(subject + " has been removed from the Swarm").filter(_ -> isUnlisted(subject, report));
+            default -> Optional.empty();
+        };
+    }
+
+    /** The problem of a lost host also ends when the operator forgets the host, or puts it into maintenance mode. */
+    private static Optional<String> describeAbsence(String host, ClusterReport report) {
+        List<ClusterReport.Agent> members = report.agents().stream()
+                .filter(agent -> agent.isMember() && agent.name().equals(host))
+                .toList();
+        if (members.isEmpty()) {
+            return Optional.of(host + " has been removed from the Holdfast cluster");
+        }
+        return Optional.of(host + " is in maintenance mode")
+                .filter(_ -> members.getFirst().isUnreachableBecause(UnreachableReason.MAINTENANCE));
+    }
+
+    private static boolean isUnlisted(String name, ClusterReport report) {
+        List<SwarmMembership.Node> nodes = report.presence()
+                .views()
+                .flatMap(swarm -> swarm.membership().nodes().stream())
+                .toList();
+        return !nodes.isEmpty()
+                && nodes.stream()
+                        .noneMatch(node ->
+                                node.id().equals(name) || node.hostname().equals(Optional.of(name)));
     }
 
     public boolean isStart() {

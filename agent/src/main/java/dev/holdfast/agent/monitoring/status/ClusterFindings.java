@@ -138,7 +138,7 @@ public final class ClusterFindings {
                     self,
                     self + " is isolated from the network",
                     "It cannot reach " + Presence.names(presence.lost()) + ", which may be healthy.",
-                    "Check the network cable of " + self + ", the switch and the router.");
+                    "Check the network connection of " + self + ", including its cable, the switch and the router.");
         } else {
             agents.stream().filter(agent -> !agent.isResponding()).forEach(this::addUnreachable);
         }
@@ -203,8 +203,9 @@ public final class ClusterFindings {
         List<Agent> goneForGood =
                 presence.down().stream().filter(this::hasBeenDownForLong).toList();
         return (presence.reports().allMatch(HostReport::maintenance) ? END_MAINTENANCE + "\n" : "")
-                + "Power on " + Presence.names(presence.down())
-                + ", or check the network connection and that Holdfast is running.\n"
+                + "Check that " + Presence.names(presence.down())
+                + (presence.down().size() == 1 ? " is" : " are")
+                + " up and reachable, and that Holdfast is running there.\n"
                 + TextFormat.lines(
                         goneForGood,
                         host -> "sudo holdfast forget " + host.name() + "   # only if it is gone for good");

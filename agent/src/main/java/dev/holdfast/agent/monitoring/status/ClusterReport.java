@@ -122,7 +122,7 @@ public record ClusterReport(
         }
 
         /** Returns whether another host has joined the cluster. Otherwise only its name or its address is known. */
-        boolean isMember() {
+        public boolean isMember() {
             return node.isPresent() && address.isPresent();
         }
 
@@ -256,6 +256,18 @@ public record ClusterReport(
                 .filter(address -> !address.holders().isEmpty())
                 .map(address -> address.address() + " is on " + TextFormat.joinWithAnd(address.holders()) + ".");
         return Stream.concat(shared, ofServices);
+    }
+
+    /** Returns the name of the host that owns the VIP, which may be a service VIP, or empty if none is known to. */
+    public Optional<String> findOwner(String vip) {
+        Stream<String> shared = addresses.stream()
+                .filter(group -> group.addresses().contains(vip))
+                .flatMap(group -> group.holder().stream());
+        Stream<String> ofService = presence().self().status().stream()
+                .flatMap(local -> local.vrrp().serviceAddresses().stream())
+                .filter(address -> address.address().equals(vip))
+                .flatMap(address -> address.holders().stream());
+        return Stream.concat(shared, ofService).findFirst();
     }
 
     /** Returns whether a host is heard but can't be reached, which points to a firewall. */

@@ -86,13 +86,13 @@ public record Presence(List<Agent> agents, Instant now) {
             return Optional.of("Its heartbeats still arrive.");
         }
         if (isHeardAsMaster(agent)) {
-            return Optional.of("It was advertising as MASTER a moment ago.");
+            return Optional.of(agent.name() + " was advertising as MASTER a moment ago.");
         }
         if (findHostWithLeader()
                 .flatMap(Agent::swarm)
                 .filter(swarm -> swarm.membership().reaches(agent))
                 .isPresent()) {
-            return Optional.of("Docker still lists it as reachable.");
+            return Optional.of("Swarm still lists " + agent.name() + " as reachable.");
         }
         return reports()
                 .filter(other -> other.peers().agents().stream()

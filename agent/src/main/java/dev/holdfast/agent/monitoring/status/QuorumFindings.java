@@ -35,7 +35,7 @@ final class QuorumFindings {
         }
         if (presence.isCutOff()) {
             return noLeader.reworded(
-                            Finding.SWARM, host + " has no contact with a leader of the Swarm", Optional.empty())
+                            Finding.SWARM, host + " has no contact with a Swarm leader", Optional.empty())
                     .failingOn(List.of(host));
         }
         Optional<Agent> healer = presence.findHealer();
@@ -43,7 +43,7 @@ final class QuorumFindings {
         Optional<Agent> manualHost = presence.findHostAwaitingOperator();
         String outlook;
         if (manualHost.isPresent()) {
-            outlook = " Running containers keep running, but tasks of the lost hosts are not replaced."
+            outlook = " The tasks of the lost hosts are not replaced."
                     + " Holdfast will not force a new cluster by itself, because the policy on "
                     + manualHost.get().name() + " is manual.";
             remedy.add(Advice.remedy(Reason.POLICY_MANUAL).orElseThrow() + "   # on "

@@ -57,7 +57,7 @@ public record StaleNodes(World world, List<Member> members) {
                 nodes().filter(other -> other.host().equals(node.host())).count() == 1;
         String name = nameIsUnique ? node.host() : node.id();
         String title = nameIsUnique
-                ? "The Swarm still lists " + name + ", which is down and is not a member of this cluster"
+                ? "The Swarm still lists " + name + ", which is down and is not a member of the Holdfast cluster"
                 : "The Swarm still lists an old node entry for " + node.host();
         String where = "   # on a manager" + (nameIsUnique ? ", if " + name + " is gone for good" : "");
         String remove = "sudo docker node rm " + name;

@@ -137,7 +137,10 @@ public final class TextFormat {
         if (time.toHours() > 0) {
             return time.toHours() + " h " + time.toMinutesPart() + " min";
         }
-        return (time.toMinutes() > 0 ? time.toMinutes() + " min " : "") + time.toSecondsPart() + " s";
+        if (time.toMinutes() > 0) {
+            return time.toMinutes() + " min" + (time.toSecondsPart() > 0 ? " " + time.toSecondsPart() + " s" : "");
+        }
+        return time.toSecondsPart() + " s";
     }
 
     /** Returns a short duration in seconds with one decimal, for example "3.6 s". */

@@ -359,7 +359,7 @@ class AlertPolicyTest {
         assertThat(cluster.recover())
                 .extracting(AlertMessage::text)
                 .containsExactly(
-                        "b cannot reach a. 10.0.0.70 failed over to b in 3.6 s.\nAction: Power on a, or check the network connection and that Holdfast is running.",
+                        "b cannot reach a. 10.0.0.70 failed over to b in 3.6 s.\nIn the meantime, a cannot take over a VIP.\nAction: Check that a is up and reachable, and that Holdfast is running there.",
                         "a is reachable again after 10 min 5 s.");
     }
 
@@ -372,7 +372,7 @@ class AlertPolicyTest {
 
         assertThat(cluster.recover().get(2).text())
                 .isEqualTo(
-                        "a cannot reach c.\nAction: Power on c, or check the network connection and that Holdfast is running.");
+                        "a cannot reach c.\nIn the meantime, c cannot take over a VIP.\nAction: Check that c is up and reachable, and that Holdfast is running there.");
     }
 
     @Test
@@ -415,7 +415,7 @@ class AlertPolicyTest {
                 .extracting(AlertMessage::title)
                 .containsExactly(
                         "2 of 3 hosts are down",
-                        "c has recovered the Swarm, but db and job are still affected",
+                        "c has recovered the Swarm, but db and job are still unhealthy",
                         "Resolved: a and b are reachable again");
         assertThat(messages.get(1).text()).contains("data-host-unavailable", "service-degraded");
     }
@@ -445,7 +445,7 @@ class AlertPolicyTest {
 
         assertThat(cluster.messages())
                 .extracting(AlertMessage::title)
-                .containsExactly("service-degraded", "no-master", "Resolved: \"no-master\" no longer applies");
+                .containsExactly("service-degraded", "no-master", "Resolved: \"no-master\"");
     }
 
     @Test

@@ -38,7 +38,7 @@ class MessageComposerTest {
 
     static Stream<Arguments> plans() {
         String lost = "c cannot reach a and b.\nThe Swarm has no leader. Nothing moves.";
-        String switchOn = "\nAction: Power on a and b, or check the network connection and that Holdfast is running.";
+        String switchOn = "\nAction: Check that a and b are up and reachable, and that Holdfast is running there.";
         String manual = lost + policyIsManual("c") + switchOn + healNowOn("c");
         return Stream.of(
                 Arguments.of("guarded", "wait", "hold", lost + switchOn),
@@ -53,7 +53,7 @@ class MessageComposerTest {
                         lost + policyIsManual("c") + "\nc cannot recover the Swarm automatically. Reason: why."
                                 + switchOn
                                 + healNowOn("c")
-                                + "\nAction: Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run sudo holdfast heal now   # on c"),
+                                + "\nAction: Bring the missing managers back if you can. Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, and you accept that a service may start without its data, force one with sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "guarded",
                         "wait",
@@ -61,19 +61,19 @@ class MessageComposerTest {
                         lost
                                 + " Holdfast will wait up to 20 s more for the other managers, and then force a new cluster."
                                 + switchOn
-                                + "\nAction: If clients are getting errors and the missing managers are really down, skip the wait with sudo holdfast heal now   # on c"),
+                                + "\nAction: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down and clients are getting errors, force one now with sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "observe",
                         "wait",
                         "hold",
                         lost + " Holdfast will not recover it, because the policy is observe." + switchOn
-                                + "\nAction: Enable automatic recovery with sudo holdfast set policy guarded, or recover once with sudo holdfast heal now   # on c"),
+                                + "\nAction: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, enable automatic recovery with sudo holdfast set policy guarded, or force one just this once with sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "guarded",
                         "refuse",
                         "data-at-risk",
                         lost + "\nc cannot recover the Swarm automatically. Reason: why." + switchOn
-                                + "\nAction: Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run sudo holdfast heal now   # on c"));
+                                + "\nAction: Bring the missing managers back if you can. Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, and you accept that a service may start without its data, force one with sudo holdfast heal now   # on c"));
     }
 
     @ParameterizedTest
@@ -111,18 +111,18 @@ class MessageComposerTest {
         assertThat(message.text())
                 .isEqualTo("c cannot reach a and b.\nThe Swarm has no leader. Nothing moves."
                         + (manualHost == null ? "" : policyIsManual(manualHost))
-                        + "\nAction: Power on a and b, or check the network connection and that Holdfast is running."
+                        + "\nAction: Check that a and b are up and reachable, and that Holdfast is running there."
                         + (manualHost == null ? "" : healNowOn("e")));
     }
 
     private static String policyIsManual(String host) {
-        return " Running containers keep running, but tasks of the lost hosts are not replaced."
+        return " The tasks of the lost hosts are not replaced."
                 + " Holdfast will not force a new cluster by itself, because the policy on " + host + " is manual.";
     }
 
     private static String healNowOn(String host) {
-        return "\nAction: If the missing managers are really down, and not just cut off by a network partition,"
-                + " run sudo holdfast heal now   # on " + host;
+        return "\nAction: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, and not just isolated by a network partition,"
+                + " force one with sudo holdfast heal now   # on " + host;
     }
 
     @Test
@@ -136,8 +136,9 @@ class MessageComposerTest {
 
         assertThat(message.text()).isEqualTo("""
                 c cannot reach a.
+                In the meantime, a cannot take over a VIP.
                 Action: Run sudo holdfast maintenance off on one of the hosts to bring it back into service.
-                Action: Power on a, or check the network connection and that Holdfast is running.""");
+                Action: Check that a is up and reachable, and that Holdfast is running there.""");
     }
 
     private AlertMessage compose(String clusterJson) {

@@ -525,7 +525,7 @@ public final class ScriptedSwarm {
                         new Witness.ProbeResult(
                                 witness,
                                 self.connected ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT,
-                                "10.0.0.254");
+                                self.connected ? "10.0.0.254 responded to ARP" : "10.0.0.254 did not respond");
                     case Query.FindUnreachableRouters _ -> new OneWayPartition.UnreachableRouters(List.of(), List.of());
                     case Query.GetLocalFacts _ ->
                         new LocalFacts(

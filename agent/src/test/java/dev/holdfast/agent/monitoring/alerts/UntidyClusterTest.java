@@ -51,7 +51,7 @@ class UntidyClusterTest {
             cluster.run(50);
         }
 
-        assertThat(titles()).contains("db is not pinned to its data");
+        assertThat(titles()).contains("db is not permanently pinned to the host with its data");
     }
 
     @Test
@@ -77,7 +77,7 @@ class UntidyClusterTest {
         cluster.swarm().deploy("queue", "cube02").withData();
         cluster.run(300);
 
-        assertThat(titles()).containsExactly("db is not pinned to its data");
+        assertThat(titles()).containsExactly("db is not permanently pinned to the host with its data");
     }
 
     @Test

@@ -77,8 +77,8 @@ class OperationEventsTest {
         Operation force = force(List.of(addedByAgent, addedByWatchdog, neverAdded), /* unnamedVolumes= */ false);
 
         assertThat(eventTextsFor(force, new Operation.Pin(List.of(addedByAgent))))
-                .filteredOn(line -> line.startsWith("a pinned"))
-                .containsExactlyInAnyOrder("a pinned web to b", "a pinned db to b");
+                .filteredOn(line -> line.startsWith("a temporarily pinned"))
+                .containsExactlyInAnyOrder("a temporarily pinned web to b", "a temporarily pinned db to b");
     }
 
     private static Operation.ServicePin pinToNodeB(String service) {

@@ -79,7 +79,7 @@ class ProblemTrackerTest {
         assertThat(log)
                 .containsExactly(
                         "Problem: web fails. [service-degraded]",
-                        "Resolved: \"web fails\" no longer applies (30 s ago). [service-degraded]");
+                        "Resolved: \"web fails\" (30 s ago). [service-degraded]");
     }
 
     @ParameterizedTest

@@ -434,7 +434,7 @@ class ClusterFindingsTest {
         assertThat(cluster.problems()).hasSize(1);
         assertThat(cluster.findings())
                 .flatExtracting(Finding::remedy)
-                .containsExactly("Power on b and c, or check the network connection and that Holdfast is running.");
+                .containsExactly("Check that b and c are up and reachable, and that Holdfast is running there.");
     }
 
     @Test

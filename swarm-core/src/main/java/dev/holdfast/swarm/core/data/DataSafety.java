@@ -148,7 +148,8 @@ public final class DataSafety {
      * within 30 seconds.
      */
     public static Optional<Plan> checkForce(World world) {
-        String advice = "start the other managers, or accept the risk with sudo holdfast heal now";
+        String advice =
+                "start the other managers, or accept the risk of data loss and split-brain, and force a new cluster with sudo holdfast heal now";
         Optional<SurvivingNodes> survivors = SurvivingNodes.of(world);
         if (survivors.isEmpty()) {
             return Optional.of(new Plan.Refuse(Reason.DATA_UNKNOWN, advice));

@@ -196,7 +196,7 @@ public record Outage(
     /** Describes for users which services run, which have stopped, and what a force would stop. */
     public String describe() {
         return describeServices()
-                + (degradedServices.isEmpty() ? "" : "; with lost replicas: " + Excerpt.join(", ", degradedServices))
+                + (degradedServices.isEmpty() ? "" : "; services with lost replicas: " + Excerpt.join(", ", degradedServices))
                 + (unschedulable.isEmpty() ? "" : "; a recovery would not restore " + Excerpt.join(", ", unschedulable))
                 + (nonEssential.isEmpty() ? "" : "; not essential: " + Excerpt.join(", ", nonEssential))
                 + "; a forced recovery would " + describeLocalStops() + "restart Docker on this host";
@@ -214,7 +214,7 @@ public record Outage(
                 default -> "all " + runningServices + " services are still running";
             };
         }
-        return "without a running task: " + Excerpt.join(", ", stoppedServices);
+        return "services without a running task: " + Excerpt.join(", ", stoppedServices);
     }
 
     private String describeLocalStops() {

@@ -12,6 +12,10 @@ import java.util.Optional;
 public final class Advice {
     private static final String HEAL_NOW = "sudo holdfast heal now";
 
+    /** The cost of {@link #HEAL_NOW}. It precedes the command, so that the command can end the line. */
+    private static final String FORCE_RISK =
+            "Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. ";
+
     private Advice() {}
 
     /** Returns the generic remedy, followed by a pointer to the reporting host, whose status has the exact commands. */
@@ -77,14 +81,16 @@ public final class Advice {
             case HOST_SLOW ->
                 "Run top and sudo docker stats on the slow host, and limit the workload that overloads it.";
             case SWARM_NO_LEADER ->
-                "Start the managers that are down, or repair the network between them (TCP port 2377).";
-            case RECOVERY_FAILED -> "Fix the cause of Docker's error, then run " + HEAL_NOW + " on " + host + ".";
+                "Check that the managers are up, and that they can reach each other on TCP port 2377.";
+            case RECOVERY_FAILED ->
+                "Fix the cause of Docker's error. " + FORCE_RISK + "If they are still down, retry with " + HEAL_NOW
+                        + " on " + host + ".";
             case RECOVERY_INCOMPLETE ->
                 "Remove the cause so that Holdfast can continue, or run sudo systemctl restart docker on " + host + ".";
             case TWO_LEADERS ->
                 "Do not deploy or change anything yet. Compare the output of sudo docker node ls and sudo docker service ls on both leaders. If both keep leading, choose the side to keep, and rejoin the other side's hosts to it.";
             case NO_FAULT_TOLERANCE ->
-                "Bring back any manager that sudo docker node ls lists as Unreachable, and run three or five managers. If a manager is permanently lost, demote it before you promote a worker.";
+                "Run three or five managers, and bring back any that sudo docker node ls lists as Unreachable. If a manager is permanently lost, demote it before you promote a worker.";
             case SPLIT_BRAIN_RISK -> "Repair the network before you deploy or change anything in the Swarm.";
             case CHANGES_DISCARDED ->
                 "Run sudo holdfast dropped on " + host + " to list the discarded changes, and redeploy them.";
@@ -96,10 +102,9 @@ public final class Advice {
                 "Run sudo systemctl start docker on " + host
                         + ". If that does not help, look for the cause with sudo journalctl -u docker.";
             case SWARM_NODE_UNHEALTHY ->
-                "Follow the repair steps in the status of " + host
-                        + ", which depend on the state of the other managers.";
+                "Repair the Swarm node on " + host + ". The steps depend on the state of the other managers.";
             case NODE_DOWN ->
-                "Power on the node's host, start Docker, and check that it can reach the managers on TCP port 2377.";
+                "Check that the node's host is up, that Docker is running there, and that it can reach the managers on TCP port 2377.";
             case DUPLICATE_NAME ->
                 "On the cloned host only, stop Holdfast, change the hostname, delete /var/lib/holdfast, and run sudo holdfast join ADDRESS --force.";
             case NODE_NOT_REMOVED ->
@@ -189,24 +194,33 @@ public final class Advice {
                             RETURN_GRACE,
                             MANAGER_RECENTLY_LOST,
                             COOLDOWN ->
-                        "If clients are getting errors and the missing managers are really down, skip the wait with "
+                        FORCE_RISK
+                                + "If they are really down and clients are getting errors, force one now with "
                                 + HEAL_NOW;
                     case POLICY_OBSERVE ->
-                        "Enable automatic recovery with sudo holdfast set policy guarded, or recover once with "
+                        FORCE_RISK
+                                + "If they are really down, enable automatic recovery with sudo holdfast set policy guarded, or force one just this once with "
                                 + HEAL_NOW;
                     case POLICY_MANUAL ->
-                        "If the missing managers are really down, and not just cut off by a network partition, run "
+                        FORCE_RISK
+                                + "If they are really down, and not just isolated by a network partition, force one with "
                                 + HEAL_NOW;
                     case DATA_AT_RISK, DATA_UNKNOWN ->
-                        "Bring the missing managers back. If you cannot, and you accept that a service may start without its data, run "
+                        "Bring the missing managers back if you can. "
+                                + FORCE_RISK
+                                + "If they are really down, and you accept that a service may start without its data, force one with "
                                 + HEAL_NOW;
                     case QUORUM_STILL_POSSIBLE, OTHERS_MAY_HAVE_QUORUM ->
                         "If no leader is elected, run sudo systemctl stop docker.socket docker on the managers that are stuck, so that Holdfast counts them as down.";
                     case AGENT_NOT_REPORTING ->
-                        "Start Holdfast on the other manager, join it to the cluster, and open the agents' TCP port (9652 by default). If that host has no agent, run "
+                        "Start Holdfast on the other manager, join it to the cluster, and open the agents' TCP port (9652 by default). "
+                                + FORCE_RISK
+                                + "If that host has no agent and you accept the risk, force one with "
                                 + HEAL_NOW;
                     case MANAGER_MAY_BE_BLOCKED ->
-                        "Check the routes between the managers, and open TCP port 2377 on all of them. If Docker is really down on the missing managers, run "
+                        "Check the routes between the managers, and open TCP port 2377 on all of them. "
+                                + FORCE_RISK
+                                + "If Docker is really down on them, force one with "
                                 + HEAL_NOW;
                     case WITNESS_UNREACHABLE ->
                         "Check the network connection to the witness. If the witness itself is gone or does not answer pings, choose another device with sudo holdfast set witnesses ADDRESS";
@@ -233,7 +247,7 @@ public final class Advice {
             case WOULD_LOSE_QUORUM, NO_LEADER, NO_PEER_SEES_LEADER ->
                 "Bring the missing managers back, and Holdfast continues the repair automatically.";
             case LIMIT_REACHED ->
-                "Run holdfast history and sudo journalctl -u docker to find out why the repair keeps being needed.";
+                "Run holdfast history and sudo journalctl -u docker to find out why the repair is needed so often.";
             case STATE_NOT_SAVED -> remedy(reason).orElseThrow();
             case AGENT_INCOMPATIBLE -> remedy(FindingCode.AGENT_INCOMPATIBLE);
             case PEER_CHANNEL_MISSING -> remedy(FindingCode.NO_TOKEN);

@@ -204,8 +204,8 @@ public final class DataFindings {
             return Optional.empty();
         }
         String title = services.size() == 1
-                ? services.getFirst().name() + " is not pinned to its data"
-                : services.size() + " services are not pinned to their data";
+                ? services.getFirst().name() + " is not permanently pinned to the host with its data"
+                : services.size() + " services are not permanently pinned to the hosts with their data";
         String detail = "After a reboot, crash or update, Swarm may start " + names(services.stream())
                 + " on a host that does not have " + (services.size() == 1 ? "its" : "their") + " data.";
         String unpinnable = names(risks.stream()

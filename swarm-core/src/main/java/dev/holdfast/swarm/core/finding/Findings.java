@@ -83,12 +83,12 @@ public final class Findings {
                         "Quorum recovery failed on " + host,
                         "The Swarm still has no leader, because the attempt to force a new cluster failed: " + error
                                 + ".",
-                        "Fix the cause of this error, then run sudo holdfast heal now on " + host + "."));
+                        Advice.remedyOn(FindingCode.RECOVERY_FAILED, host)));
             case RecoveryOutcome.Incomplete(String obstacle) ->
                 Optional.of(new Finding(
                         FindingCode.RECOVERY_INCOMPLETE,
                         host,
-                        "Quorum recovery on " + host + " needs your help",
+                        "Quorum recovery on " + host + " needs manual intervention",
                         "Holdfast forced a new cluster, but cannot complete the recovery: " + obstacle
                                 + ". Overlay networks may not work until Docker is restarted.",
                         "Remove the cause so that Holdfast can continue, or run sudo systemctl restart docker on "

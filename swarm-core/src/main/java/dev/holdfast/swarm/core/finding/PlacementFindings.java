@@ -75,7 +75,7 @@ final class PlacementFindings {
         return new Finding(
                         FindingCode.TEMPORARY_PIN,
                         spec.name(),
-                        "Holdfast has pinned " + spec.name() + " to "
+                        "Holdfast has temporarily pinned " + spec.name() + " to "
                                 + spec.labels().get(SwarmService.PIN_LABEL),
                         "The pin keeps the service with its data until the recovery is complete. Do not run docker stack deploy until then, because that removes the pin. The pin also replaces the version that docker service rollback would restore.",
                         List.of())
@@ -161,7 +161,7 @@ final class PlacementFindings {
     private static List<String> stepsToMakeAvailable(String host, World world) {
         Optional<TaskMap.Node> node = findLiveNode(host, world.persistentState().taskMap());
         if (node.isEmpty()) {
-            return List.of("Power on " + host + ", and make sure that Docker is running.");
+            return List.of("Check that " + host + " is up and reachable, and that Docker is running there.");
         }
         if (world.node(node.get().id()).filter(SwarmNode::isCordoned).isPresent()) {
             return List.of(

@@ -84,8 +84,8 @@ public final class ServiceFindings {
                         code,
                         name,
                         "The Swarm leader receives no heartbeats from " + name,
-                        "Power on " + name
-                                + ", start Docker, and check that it can reach the managers on TCP port 2377.");
+                        "Check that " + name
+                                + " is up, that Docker is running there, and that it can reach the managers on TCP port 2377.");
             case OVERLAY_BROKEN ->
                 new Finding(code, name, "The overlay networks are not working on " + name, detail, Advice.remedy(code));
             case DOCKER_RULES_MISSING ->

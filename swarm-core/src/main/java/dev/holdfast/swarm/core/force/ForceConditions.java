@@ -108,10 +108,15 @@ public final class ForceConditions {
                 .toList();
     }
 
+    private static String describeWitness(Witness.ProbeResult probe) {
+        boolean answered = probe.outcome() == Witness.Outcome.ANSWERED;
+        return (answered ? "the witness " : "the witness check failed: ") + probe.detail();
+    }
+
     private static String describeEvidence(World world) {
         List<String> parts = new ArrayList<>(List.of(NoQuorumAlive.describeCounts(world)));
         for (Witness witness : world.config().heal().effectiveWitnesses()) {
-            world.result(new Query.ProbeWitness(witness)).ifPresent(answer -> parts.add(answer.detail()));
+            world.result(new Query.ProbeWitness(witness)).map(ForceConditions::describeWitness).ifPresent(parts::add);
         }
         parts.add(Outage.of(world, world.docker().leaderSeenAt()).describe());
         return String.join("; ", parts);

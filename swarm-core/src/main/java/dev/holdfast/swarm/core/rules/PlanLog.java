@@ -1,11 +1,12 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Optional;
 import java.util.Set;
 
-/** Formats the healer's decisions for the log, so that the log shows what it did and why. */
+/** Writes the healer's decisions as sentences for the log. Each line ends with the label of its {@link Reason}. */
 public final class PlanLog {
 
     private static final Set<Reason> ROUTINE_WAITS = Set.of(Reason.STALE_EVIDENCE, Reason.GRACE, Reason.RECOVERING);
@@ -14,15 +15,76 @@ public final class PlanLog {
 
     /** Returns the line for a rule's new plan, or empty if the rule is idle or in a routine wait. */
     public static Optional<String> lineFor(Rules rule, Plan plan) {
-        if (plan instanceof Plan.Nothing || (plan instanceof Plan.Wait && ROUTINE_WAITS.contains(plan.reason()))) {
-            return Optional.empty();
-        }
-        String subject = rule == Rules.FORCE ? "Swarm" : "Swarm, " + rule.label();
-        return Optional.of(subject + ": " + plan.kind() + ": " + plan.labelledExplanation());
+        return switch (plan) {
+            case Plan.Nothing _ -> Optional.empty();
+            case Plan.Wait _ when ROUTINE_WAITS.contains(plan.reason()) -> Optional.empty();
+            case Plan.Wait _ -> Optional.of(line("Holdfast is waiting to " + describeGoal(rule), plan));
+            case Plan.Refuse _ -> Optional.of(line("Holdfast will not " + describeGoal(rule) + " for now", plan));
+            case Plan.Act act -> Optional.of(lineFor(act));
+            case Plan.WouldAct(Plan.Act act) ->
+                Optional.of(line(
+                        "If the policy allowed it, Holdfast would now be " + describeActivity(act.operation()), plan));
+        };
     }
 
     /** Returns the line for an operation that begins. */
     public static String lineFor(Plan.Act act) {
-        return "Swarm: " + (act.kind() + " " + act.subject()).strip() + ": " + act.labelledExplanation();
+        return line("Holdfast is " + describeActivity(act.operation()), act);
+    }
+
+    /** Returns a phrase that can follow "Holdfast is" or "Holdfast has finished", such as "restarting Docker". */
+    public static String describeActivity(Operation operation) {
+        String subject = operation.subject();
+        String nodes = operation.nodeIds().size() == 1 ? "a node" : operation.nodeIds().size() + " nodes";
+        return switch (operation) {
+            case Operation.Force _ -> "forcing a new cluster";
+            case Operation.Drain _ -> "draining " + nodes;
+            case Operation.Pause _ -> "pausing " + nodes;
+            case Operation.Snapshot _ -> "writing a Raft snapshot in preparation for restarting Docker";
+            case Operation.RestartDocker _ -> "restarting Docker";
+            case Operation.Activate _ -> "reactivating node " + subject;
+            case Operation.StartContainer _ -> "starting container " + subject;
+            case Operation.StopContainer _ -> "stopping container " + subject;
+            case Operation.StartService _ -> "restarting service " + subject;
+            case Operation.Requeue requeue ->
+                (requeue.add() ? "adding a temporary constraint to" : "removing its temporary constraint from")
+                        + " service " + subject;
+            case Operation.Reconnect _ -> "resetting Docker's connections to " + subject;
+            case Operation.RemoveLink _ -> "removing network interface " + subject;
+            case Operation.Leave _ -> "taking this node out of the Swarm";
+            case Operation.Join _ -> "joining this node to the Swarm";
+            case Operation.AbortJoin _ -> "aborting an attempt to join the Swarm";
+            case Operation.Label _ -> "restoring the labels and availability of node " + subject;
+            case Operation.Attach attach ->
+                "reconnecting container " + attach.attachment().container() + " to network "
+                        + attach.attachment().network();
+            case Operation.EndRejoin _ -> "recording that this node has rejoined the Swarm";
+            case Operation.Demote _ -> "demoting node " + subject;
+            case Operation.Remove _ -> "removing node " + subject;
+            case Operation.Pin _ -> "adding temporary pins";
+            case Operation.Unpin _ -> "removing temporary pins";
+        };
+    }
+
+    private static String describeGoal(Rules rule) {
+        return switch (rule) {
+            case PIN -> "pin stateful services";
+            case FORCE -> "force a new cluster";
+            case RECOVER -> "complete the recovery";
+            case RESTORE_CONTAINERS -> "restore standalone containers";
+            case HOLD -> "change the availability of a node";
+            case START_SERVICE -> "restart a service";
+            case REQUEUE -> "reschedule pending tasks";
+            case REJOIN_GOSSIP -> "repair the overlay networks";
+            case RECONNECT -> "reset stalled connections";
+            case REMOVE_LINK -> "remove a leaked VXLAN interface";
+            case REJOIN -> "rejoin this node to the Swarm";
+            case OLD_ENTRIES -> "remove a stale node entry";
+            case UNPIN -> "remove its temporary pins";
+        };
+    }
+
+    private static String line(String decision, Plan plan) {
+        return "Swarm: " + decision + ". Reason: " + plan.explanation() + ". [" + plan.reasonLabel() + "]";
     }
 }

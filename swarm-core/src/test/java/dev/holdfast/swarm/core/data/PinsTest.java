@@ -65,7 +65,7 @@ class PinsTest {
     void warnsButDoesNotPinInHealthySwarm() {
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.SERVICE_NOT_PINNED)).isEqualTo("""
-                db is not pinned to its data. After a reboot, crash or update, Swarm may start db on a host that does not have its data.
+                db is not permanently pinned to the host with its data. After a reboot, crash or update, Swarm may start db on a host that does not have its data.
                 sudo holdfast pin --all""");
     }
 
