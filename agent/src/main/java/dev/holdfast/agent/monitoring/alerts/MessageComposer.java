@@ -300,7 +300,8 @@ final class MessageComposer {
         }
         String subject = names.size() > MAX_ITEMS ? names.size() + " services" : TextFormat.joinWithAnd(names);
         boolean allAreDown = unsent.stream()
-                .filter(problem -> problem.outage() || problem.finding().code() == FindingCode.DATA_HOST_UNAVAILABLE)
+                .filter(problem ->
+                        problem.finding().outage() || problem.finding().code() == FindingCode.DATA_HOST_UNAVAILABLE)
                 .map(problem -> problem.finding().subject())
                 .toList()
                 .containsAll(names);
