@@ -27,7 +27,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Makes each node's availability match its {@linkplain NodeHolds holds}. No other rule pauses, drains or activates a node.
+ * Makes each node's availability match its {@linkplain NodeHolds holds}. No other rule pauses, drains or activates a
+ * node.
  *
  * <p>A node is paused or drained as soon as one hold asks for that, and activated once it has no hold left. A drain is
  * never turned back into a pause, and an availability that an operator has chosen is never changed. Every manager
@@ -38,7 +39,7 @@ public final class HoldRule implements Rule {
     @Override
     public Plan decide(World world) {
         Map<SwarmNode, List<Hold>> holds = new LinkedHashMap<>();
-        // This node is drained first, or Swarm would move the tasks of the other drained nodes to it.
+        // This node is drained first. Otherwise Swarm would move the tasks of the other drained nodes to it.
         world.nodes().stream()
                 .sorted(Comparator.comparing(node -> !world.isOwnNode(node.id())))
                 .forEach(node -> holds.put(node, NodeHolds.of(node, world)));
@@ -49,7 +50,7 @@ public final class HoldRule implements Rule {
             planHold(reason, Availability.PAUSE, holds, world).ifPresent(changes::add);
         }
         holds.forEach((node, nodeHolds) -> {
-            // Without the task list, a hold may be missing.
+            // Without the task list, some holds cannot be computed, so it is not safe to activate a node.
             if (node.isCordoned() && nodeHolds.isEmpty() && world.workload().isPresent()) {
                 changes.add(new Plan.Act(
                         new Operation.Activate(node.id()), Reason.HOLDS_ENDED, RequiredPolicy.ANY, node.name()));
@@ -58,7 +59,7 @@ public final class HoldRule implements Rule {
         if (changes.isEmpty()) {
             return findRefusal(holds, world).or(() -> findWait(holds, world)).orElseGet(Plan::nothingToDo);
         }
-        // A change that the gate would not admit, or only after a longer grace period, must not hold up the others.
+        // Prefer the change that can run soonest, so that a blocked or delayed change does not hold up the others.
         return changes.stream()
                 .filter(change -> !isBlocked(change, world))
                 .min(Comparator.comparing(change -> gracePeriod(change, world)))
@@ -93,7 +94,7 @@ public final class HoldRule implements Rule {
     /** Returns the ids of the tasks that a drain stops, so that their services can be started again afterwards. */
     private static Set<String> findStoppedTasks(HoldReason reason, List<SwarmNode> nodes, World world) {
         if (reason == HoldReason.RECOVERING) {
-            // The services may not have been listed since the force.
+            // The services may not have been listed since the forced recovery.
             return StoppedTasks.localTaskIds(world);
         }
         return nodes.stream()
@@ -109,8 +110,8 @@ public final class HoldRule implements Rule {
     }
 
     /**
-     * Returns why a drain would do more harm than good. A recovery's drain has no obstacles, because the force has
-     * already stopped or lost those tasks.
+     * Returns the reason why a drain would do more harm than good, if there is one. The drain of a recovery is always
+     * allowed, because the tasks on those nodes have already been stopped or lost.
      */
     private static Optional<String> findObstacle(Hold hold, SwarmNode node, World world) {
         if (hold.availability() != Availability.DRAIN || hold.reason() == HoldReason.RECOVERING) {
@@ -134,7 +135,7 @@ public final class HoldRule implements Rule {
                 .filter(service -> service.oneShot() && runningServices.contains(service.id()))
                 .map(service -> "a drain would permanently stop " + service.name() + ", whose restart policy is none")
                 .findFirst()
-                // A drain stops the same tasks as leaving the Swarm would, so the same check of their data applies.
+                // A drain stops the same tasks as leaving the Swarm would, so the same data safety check applies.
                 .or(() -> DataSafety.checkLeave(world, node.id())
                         .filter(Plan.Refuse.class::isInstance)
                         .map(Plan::explanation));
@@ -148,7 +149,10 @@ public final class HoldRule implements Rule {
                 || world.isRateLimited(act.operation());
     }
 
-    /** Returns a refusal if a node needs a drain that is left to the operator. Only one manager reports it. */
+    /**
+     * Returns a refusal if a node needs a drain that Holdfast must leave to the operator. To avoid duplicates, a
+     * follower reports it only if the leader's agent is absent.
+     */
     private static Optional<Plan> findRefusal(Map<SwarmNode, List<Hold>> holds, World world) {
         return holds.entrySet().stream()
                 .flatMap(node -> node.getValue().stream()
@@ -168,7 +172,7 @@ public final class HoldRule implements Rule {
                         + " that was updated during the pause";
     }
 
-    /** Returns the wait for the hold that may keep a ready node cordoned the longest. */
+    /** Returns a plan that explains why a ready node is still cordoned, based on the hold with the latest deadline. */
     private static Optional<Plan> findWait(Map<SwarmNode, List<Hold>> holds, World world) {
         return holds.entrySet().stream()
                 .filter(node -> node.getKey().isCordoned() && node.getKey().isReady())
@@ -184,9 +188,9 @@ public final class HoldRule implements Rule {
     /**
      * {@inheritDoc}
      *
-     * <p>The background polling keeps all {@linkplain NodeHolds#pollRequests evidence for the holds} current. This
-     * method lists only what must be repeated before the next change, so that a pause, which races Swarm, waits for no
-     * further query.
+     * <p>Background polling already keeps the {@linkplain NodeHolds#pollRequests inputs of all holds} up to date. The
+     * queries that this method returns are repeated right before the next change, which delays that change. A pause
+     * must take effect before Swarm reschedules tasks, so outside of a recovery it requests no queries.
      */
     @Override
     public List<PollRequest> pollRequests(World world) {
@@ -216,8 +220,8 @@ public final class HoldRule implements Rule {
     }
 
     /**
-     * Returns whether this follower cannot hear the agent of a drained node. The two may be separated only on the
-     * agents' channel, and the leader's agent may have drained the node at that agent's request.
+     * Returns whether this follower receives no reports from the agent of a drained node. That agent may have asked for
+     * the drain in order to restart Docker, in which case the follower is unaware of its {@link RestartHold}.
      */
     private static boolean mayMissRestartHold(String nodeId, World world) {
         SwarmNode node = world.node(nodeId).orElseThrow();

@@ -41,8 +41,8 @@ final class NodeDownHold {
         if (node.state() == NodeState.DOWN) {
             return Writers.of(world).existOn(node);
         }
-        // The node has not registered with a new leader yet. Unlike the node timers, the task map outlasts a failed
-        // poll.
+        // The node has not registered with a new leader yet. The time comes from the task map, because the node timers
+        // are reset whenever a poll of Docker fails.
         boolean isOverdue = Optional.ofNullable(
                         world.persistentState().taskMap().nodes().get(node.id()))
                 .flatMap(TaskMap.Node::downSince)
@@ -57,9 +57,10 @@ final class NodeDownHold {
 
     /** Returns until when a ready node may be marked {@code Down}, if that is likely enough to pause it in advance. */
     private static Optional<Timestamp> findWarningSign(SwarmNode node, World world) {
-        // On a follower, the silent host may be the leader. A request would then block, and could delay a force.
-        // The leader tries even if it has lost its quorum. Swarm has only one write in flight at a time, so the leader
-        // then cannot log the node as Down, which the next leader would commit just as the node returns.
+        // Only the leader reacts to a silent host. On a follower, the silent host may be the leader itself, so the
+        // pause request would block and could delay a forced recovery. The leader sends the request even if it has lost
+        // its quorum. Swarm allows only one write at a time (MemoryStore.updateLock in SwarmKit), so the blocked pause
+        // keeps it from logging the node as Down, which the next leader would commit just as the node returns.
         boolean isLeader = world.docker().snapshot().orElseThrow().selfIsLeader();
         return findRemovedManager(node, world)
                 .or(() -> isLeader ? findSilence(node, world) : Optional.empty())
@@ -74,7 +75,7 @@ final class NodeDownHold {
             findSilence(node, world).ifPresent(ends::add);
             NodeTimers timers = world.transientState().nodeTimers();
             if (node.isOutsideRaft()) {
-                // Its removed manager may just have stopped.
+                // The node's manager has been removed from Raft and may just have stopped. See findRemovedManager.
                 ends.add(timers.unchangedSince(node).plus(Timing.STEP));
             } else if (timers.stateSince(node).isBefore(timers.unchangedSince(node))) {
                 // The node was paused while it was listed as ready, and may already have missed its heartbeats.
@@ -85,9 +86,10 @@ final class NodeDownHold {
     }
 
     /**
-     * Returns a deadline if the node runs a manager that a force has removed from Raft. Such a manager keeps forwarding
-     * requests to the leader, including its own node's heartbeats. When it notices its removal and stops, Swarm can mark
-     * the node {@code Down} for a second, which is too short to react to.
+     * Returns a deadline if the node still runs a manager that a forced recovery has removed from Raft. Such a manager
+     * keeps forwarding requests to the leader, including its own node's heartbeats. When it notices its removal and
+     * stops, Swarm has been observed to mark the node {@code Down} for about a second. That is too short to react to,
+     * so the node is paused in advance.
      */
     private static Optional<Timestamp> findRemovedManager(SwarmNode node, World world) {
         boolean stillRuns = node.isOutsideRaft()
@@ -98,7 +100,8 @@ final class NodeDownHold {
         if (!stillRuns) {
             return Optional.empty();
         }
-        // The deadline does not depend on the availability, or the end of the pause would start the next one.
+        // The deadline must not depend on the node's availability. Otherwise, activating the node would reset the
+        // deadline and immediately cause another pause.
         NodeTimers timers = world.transientState().nodeTimers();
         return Optional.of(Timestamp.later(timers.stateSince(node), timers.membershipSince(node))
                 .plus(Timing.STEP));
@@ -114,7 +117,10 @@ final class NodeDownHold {
                 .map(reportedAt -> reportedAt.plus(Timing.HEARTBEAT_TIMEOUT));
     }
 
-    /** Returns whether to probe the node's Docker, so that the result is known by the time its agent counts as silent. */
+    /**
+     * Returns whether to probe the node's Docker daemon. Probing starts after the first missed report, so that the
+     * result is available by the time the node's agent counts as silent.
+     */
     static boolean needsProbe(SwarmNode node, World world) {
         return node.state() != NodeState.DOWN
                 && findLastReportOfSilentAgent(node, Timing.REPORT_OVERDUE, world)
@@ -123,8 +129,8 @@ final class NodeDownHold {
     }
 
     /**
-     * Returns the time of the last report if it is at least {@code minAge} old. A node that is still ready after the
-     * heartbeat timeout has a working Docker, so the silence of its agent then no longer counts.
+     * Returns when the node's agent last reported, if that was at least {@code minAge} ago. If the node is still ready
+     * after Swarm's heartbeat timeout, its Docker daemon evidently works, so the agent's silence is then ignored.
      */
     private static Optional<Timestamp> findLastReportOfSilentAgent(SwarmNode node, Duration minAge, World world) {
         return NodeFacts.agent(node, world)

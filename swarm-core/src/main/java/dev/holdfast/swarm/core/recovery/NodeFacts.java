@@ -26,7 +26,10 @@ final class NodeFacts {
         return world.transientState().nodeTimers().unchangedSince(node);
     }
 
-    /** Returns the tasks that the node is meant to keep, which it has if it was paused and never marked {@code Down}. */
+    /**
+     * Returns the tasks that Swarm wants to keep running on the node. A paused node keeps its tasks unless it has been
+     * marked {@code Down}, whereas a drained node keeps none.
+     */
     static Stream<SwarmTask> keptTasks(SwarmNode node, Workload workload) {
         return workload.tasks().stream()
                 .filter(task -> task.isOn(node.id()) && task.isWanted() && task.mayRun() && !node.isDrained());
@@ -69,14 +72,17 @@ final class NodeFacts {
                 .map(result -> result.value());
     }
 
-    /** Returns whether another host is the leader, and its agent is reporting. */
+    /** Returns whether another host is the leader, and this host is receiving reports from that host's agent. */
     static boolean hearsLeadersAgent(World world) {
         return world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .anyMatch(report -> report.seesLeader()
                         && report.nodeId().equals(world.docker().lastLeaderId()));
     }
 
-    /** Returns the delay if the leader's agent is there to take a step first, so that the step is taken only once. */
+    /**
+     * Returns how long to wait before acting: {@code delay} if the leader's agent is running on another host, and zero
+     * otherwise. This lets the leader's agent act first, so that two agents do not take the same step.
+     */
     static Duration yieldToLeader(Duration delay, World world) {
         return hearsLeadersAgent(world) ? delay : Duration.ZERO;
     }

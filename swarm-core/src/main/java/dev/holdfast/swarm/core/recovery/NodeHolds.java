@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * Computes the {@link Hold}s that a node should be under now. Each {@link HoldReason} has its own class.
  *
  * <p>Holds are not stored. Every manager derives them from the Swarm's state and the agents' reports, so any manager
- * can end a pause that another one has made. Some holds apply only to a node that Holdfast has already paused or
+ * can end a pause that another manager has started. Some holds apply only to a node that Holdfast has already paused or
  * drained (a <em>cordoned</em> node). For example, a stopping task is normal during a deployment and no reason to pause
  * an active node, but it is a reason not to activate a node that has just returned.
  */
@@ -23,7 +23,10 @@ public final class NodeHolds {
 
     private NodeHolds() {}
 
-    /** Returns the holds of one of the {@linkplain World#nodes nodes}, the most urgent first, and at most one per reason. */
+    /**
+     * Returns the holds of one of the {@linkplain World#nodes nodes}, the most urgent first, and at most one per
+     * reason.
+     */
     public static List<Hold> of(SwarmNode node, World world) {
         List<Hold> holds = Stream.of(
                         RecoveryHold.find(node, world),

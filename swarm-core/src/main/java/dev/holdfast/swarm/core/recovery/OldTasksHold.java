@@ -18,9 +18,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Holds a node on which an old task may still be running, in the cases in which Swarm itself would not wait for it. A
- * new task would share the old task's volumes, and the old task's shutdown can remove the overlay network from under
- * the new one.
+ * Keeps new tasks off a node on which an old task may still be running, in the cases where Swarm itself would not wait
+ * for the old task to stop. Otherwise both tasks would use the same volumes at once. In addition, the old task's
+ * shutdown can tear down the overlay network that the new task is using.
  */
 final class OldTasksHold {
 
@@ -45,7 +45,7 @@ final class OldTasksHold {
 
     /**
      * Returns whether a rolling update has assigned a writer's new task to the node, and the old task has not stopped.
-     * Only the leader's memory makes the new task wait, so a new leader releases it at once ({@code CheckTasks} in
+     * The leader tracks that wait only in memory, so a new leader starts the new task at once ({@code CheckTasks} in
      * SwarmKit's {@code taskinit} package). An absent node would then start it beside the old task when it returns. A
      * pause does not affect a task that is already assigned, but a drain cancels it.
      */
@@ -64,7 +64,10 @@ final class OldTasksHold {
         return findStopFirstWriters(workload, world).anyMatch(service -> serviceIds.contains(service.id()));
     }
 
-    /** Returns the writers whose tasks must not overlap. With start-first, the operator has chosen the overlap. */
+    /**
+     * Returns the {@link Writers} whose tasks must not overlap. Services with the update order {@code start-first} are
+     * excluded, because their operator has asked for an overlap.
+     */
     private static Stream<SwarmService> findStopFirstWriters(Workload workload, World world) {
         Writers writers = Writers.of(world);
         return workload.services().stream()
@@ -79,7 +82,7 @@ final class OldTasksHold {
     }
 
     private static Optional<Hold> findForStoppingTasks(SwarmNode node, Workload workload, World world) {
-        // A node that is not ready could not report the end of its tasks.
+        // Only a ready node can report that its tasks have stopped.
         return findTimeout(node, workload, world)
                 .filter(_ -> node.isReady())
                 .map(timeout ->
@@ -87,9 +90,13 @@ final class OldTasksHold {
     }
 
     /**
-     * Swarm counts an evicted task as ended while its container is still stopping. A node fails its constraints for some
-     * seconds if a label is removed and added again, or if a new leader mistakes a twice-forwarded session for the
-     * forwarder's own, and renames its node.
+     * Returns whether a writer's container is still running on the node although Swarm has evicted its task.
+     *
+     * <p>When a node no longer meets a task's constraints, Swarm marks the task as rejected at once
+     * ({@code rejectNoncompliantTasks} in SwarmKit), and does not wait for its container to stop. If the node meets the
+     * constraints again a few seconds later, the replacement starts beside the old container. This happens if a node
+     * label is removed and added again. It was also observed after an election, when the new leader briefly listed a
+     * manager under the host name of a worker whose session that manager had forwarded.
      */
     private static boolean runsEvictedWriter(SwarmNode node, Workload workload, World world) {
         Instant earliest = world.now().wall().minus(Timing.WRITER_STOP);
@@ -106,7 +113,9 @@ final class OldTasksHold {
     /** Returns how long to wait at most for the old tasks of a cordoned node, or empty if it has none. */
     private static Optional<Duration> findTimeout(SwarmNode node, Workload workload, World world) {
         Optional<Set<String>> reported = world.runningServicesOn(node);
-        // Only the node's agent knows the tasks of an overruled leader, and those that Swarm has forgotten after a day.
+        // Start with the containers that the node's agent reports, because the leader does not know all tasks. It never
+        // saw those that the other side of a split-brain started, and it forgets the tasks of a node that has been down
+        // for a day.
         Set<String> oldServices = new HashSet<>(reported.orElse(Set.of()));
         NodeFacts.keptTasks(node, workload).map(SwarmTask::serviceId).forEach(oldServices::remove);
         workload.tasks().stream()
@@ -115,20 +124,23 @@ final class OldTasksHold {
         if (oldServices.isEmpty()) {
             return Optional.of(Timing.TASK_STOP).filter(_ -> mayHaveUnknownTasks(node, workload, world));
         }
-        // The leader may list a task as running forever although its container is gone, so the agent's list decides.
+        // The leader may list a task as running forever although its container is gone, so the agent's report takes
+        // precedence.
         reported.ifPresent(oldServices::retainAll);
         return Optional.of(
                 oldServices.stream().anyMatch(Writers.of(world)::isWriter) ? Timing.WRITER_STOP : Timing.TASK_STOP);
     }
 
-    /** Returns whether the node may run tasks that the leader does not list, and its agent has not ruled that out yet. */
+    /**
+     * Returns whether the node may run tasks that the leader does not list, and its agent has not ruled that out yet.
+     */
     private static boolean mayHaveUnknownTasks(SwarmNode node, Workload workload, World world) {
         boolean hasReported = world.runningServicesOn(node).isPresent();
         if (!node.isDrained()) {
             return !hasReported && workload.tasks().stream().noneMatch(task -> task.isOn(node.id()));
         }
-        // An agent lists all its tasks only after it has noticed that its old leader is gone, and not while Docker
-        // hangs.
+        // An agent reports its full list of containers only after it has noticed that its old leader is gone, and
+        // cannot report it while Docker hangs. So keep waiting while the agent still follows the old leader.
         boolean followsOldLeader = NodeFacts.currentReport(node, world)
                 .filter(report -> report.containers().runningServices().isEmpty())
                 .filter(report ->

@@ -10,12 +10,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Tells whether a task without a node is waiting for a node's return, or has been forgotten by Swarm's scheduler. */
+/**
+ * Determines why a pending task has no node: it may be waiting for a node to return, or Swarm's scheduler may have
+ * dropped it from its queue.
+ */
 public final class PendingTasks {
 
     private PendingTasks() {}
 
-    /** Returns a node that fits a pending task of the service, and whose return has not yet taken too long. */
+    /**
+     * Returns the node that a pending task of the service is waiting for: one that meets the service's placement
+     * requirements, and whose state has changed so recently that a wait is still normal.
+     */
     public static Optional<SwarmNode> findAwaitedNode(SwarmService service, List<SwarmTask> tasks, World world) {
         return world.nodes().stream()
                 .filter(node -> NodeFacts.unchangedSince(node, world)
@@ -25,9 +31,13 @@ public final class PendingTasks {
     }
 
     /**
-     * Returns whether a task is still pending although a node that fits it has become available since. The scheduler
-     * drops a pending task from its queue when the service is deployed again, even unchanged (moby/moby#53722). A new
-     * task is younger than the node's return, so a misjudged service is started only once for each return or election.
+     * Returns whether a task is <em>stranded</em>: it is still pending although a suitable node has since become
+     * available.
+     *
+     * <p>If a service is deployed again, even unchanged, while one of its tasks is pending, Swarm's scheduler drops
+     * that task from its queue ({@code Scheduler.noSuitableNode} in SwarmKit, moby/moby#53722). Only tasks that are
+     * older than the node's return count. Their replacements are newer, so a false positive causes at most one repair
+     * for each return or election.
      */
     public static boolean isStranded(SwarmService service, List<SwarmTask> tasks, World world) {
         return unplaced(tasks)

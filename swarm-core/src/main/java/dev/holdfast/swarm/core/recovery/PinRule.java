@@ -21,18 +21,19 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Pins services to the hosts that have their data. A pin is a temporary placement constraint; without it, Swarm
- * would restart a stopped task on any node, with an empty volume. {@link UnpinRule} removes the pins.
+ * Pins services to the hosts that have their data. A pin is a temporary placement constraint; without it, Swarm would
+ * restart a stopped task on any node, with an empty volume. {@link UnpinRule} removes the pins.
  *
  * <p>Normally the pins are added automatically before an action that stops tasks. This rule covers the two actions for
- * which that is impossible. A force starts without a leader, so its pins are added afterwards. And a node that is about
- * to leave and rejoin cannot update services itself, so this manager pins them on its behalf.
+ * which that is impossible. The first is a forced recovery, which starts without a leader. The second is a rejoin: a
+ * node that is about to leave and rejoin cannot update services itself, so this manager pins them on its behalf.
  *
- * <p>Services cannot be updated without a leader, so a force only records its <em>planned</em> pins in the journal.
- * Afterwards, the pins are added in two steps:
+ * <p>Services cannot be updated without a leader, so a forced recovery only records its <em>planned</em> pins in the
+ * journal. Afterwards, the pins are added in two steps:
+ *
  * <ol>
- * <li>The planned pins to this host are added at once, because Swarm replaces this host's tasks within seconds.
- * <li>All other pins wait for the list of services, which shows where each service is now.
+ *   <li>The planned pins to this host are added at once, because Swarm replaces this host's tasks within seconds.
+ *   <li>All other pins wait for the list of services, which shows where each service is now.
  * </ol>
  */
 public final class PinRule implements Rule {
@@ -66,14 +67,17 @@ public final class PinRule implements Rule {
         return List.of(new PollRequest(new Query.ListServices(), urgent ? Timing.POLL_URGENT : Timing.POLL_SLOW));
     }
 
-    /** Returns this host's last force if it may still need pins. Even an interrupted one may have stopped tasks. */
+    /**
+     * Returns this host's last forced recovery if it may still need pins. An interrupted one counts too, because it may
+     * have stopped tasks.
+     */
     private static Optional<Recovery> findForce(World world) {
         return Recovery.afterLastForce(world)
                 .filter(last -> world.docker().isSoleManager()
                         || (world.hasLeader() && !last.forceEntry().failed() && last.isYoungerThan(Outcomes.MAX_AGE)));
     }
 
-    /** Returns the pins of step 1, which is attempted only once. */
+    /** Returns the planned pins to this host (step 1 in the class comment). That step is attempted only once. */
     private static List<ServicePin> findUrgentPins(Recovery last, World world) {
         boolean due =
                 last.forceEntry().succeeded() && !last.hasTried(Action.PIN) && last.isYoungerThan(Timing.RESCHEDULE);
@@ -83,7 +87,10 @@ public final class PinRule implements Rule {
                 .toList();
     }
 
-    /** Returns the pins to add now. In step 2, a service is pinned to its current host, unless it should move back. */
+    /**
+     * Returns the pins to add now. In step 2, each service is pinned to its current host, unless it should move back to
+     * the host that has its data.
+     */
     private static List<ServicePin> findDuePins(Recovery last, World world) {
         List<ServicePin> pins = new ArrayList<>(findUrgentPins(last, world));
         if (!pins.isEmpty() || world.workload().isEmpty()) {
@@ -96,7 +103,8 @@ public final class PinRule implements Rule {
         for (ServicePin current : DataSafety.pinsForForce(world)) {
             TaskMap.Service service = taskMap.findService(current.service()).orElseThrow();
             ServicePin planned = plannedPins.get(current.serviceId());
-            // A deploy or a rollback may have removed its pin, or the agent did not know the service when it forced.
+            // A service without a planned pin may need one too: a deployment or a rollback may have removed its pin, or
+            // the agent may not have known the service when it forced the new cluster.
             boolean lacksPin = pinnedBefore.contains(current.serviceId()) || last.isYoungerThan(Timing.RESCHEDULE);
             if (planned != null) {
                 pins.add(!planned.equals(current) && shouldMoveBack(service, planned.host(), last) ? planned : current);
@@ -113,7 +121,8 @@ public final class PinRule implements Rule {
     private static boolean shouldMoveBack(TaskMap.Service service, String plannedHost, Recovery last) {
         boolean operatorAcceptsNewHost =
                 service.spec().isDataAbandonedOn(plannedHost) || service.spec().isPinReleased();
-        // Unless the force is known to have happened, the move may be Swarm's own, and is not undone.
+        // Only undo a move that this host's recent forced recovery has certainly caused. Any other move may be normal
+        // rescheduling by Swarm.
         if (operatorAcceptsNewHost || !last.forceEntry().succeeded() || !last.isYoungerThan(Timing.AFTERMATH)) {
             return false;
         }
@@ -121,8 +130,8 @@ public final class PinRule implements Rule {
         TaskMap taskMap = world.persistentState().taskMap();
         boolean fitsPlannedHost = taskMap.nodes().values().stream()
                 .anyMatch(node -> service.isAllowedOn(node.id()) && node.host().equals(plannedHost));
-        // A task that is older than the force had already moved before the leader was lost. So had one on a node
-        // that has been away since, whatever its clock has recorded.
+        // A task that is older than the forced recovery had already moved before the leader was lost. The same is true
+        // of a task on a node that has been absent since then, regardless of the timestamp from that node's clock.
         boolean startedAfterForce = world.workload().orElseThrow().tasks().stream()
                 .filter(task -> task.serviceId().equals(service.spec().id()) && task.isRunning())
                 .filter(task -> task.nodeId().flatMap(world::node).stream().noneMatch(last::isAway))

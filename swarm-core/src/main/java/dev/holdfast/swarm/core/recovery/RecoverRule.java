@@ -17,8 +17,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Performs the central steps of the {@link Recovery} that follows a force, which leaves the overlay networks broken:
- * once {@link HoldRule} has drained and paused the nodes, it writes a Raft snapshot and restarts Docker.
+ * Writes a Raft snapshot and restarts Docker after a forced recovery, once {@link HoldRule} has drained and paused the
+ * nodes. The restart is needed because {@code --force-new-cluster} leaves the overlay networks broken. See
+ * {@link Recovery} for the whole sequence.
  *
  * <p>The later steps have their own rules ({@link HoldRule}, {@link StartServiceRule}, {@link UnpinRule}), because
  * other hosts need them too.
@@ -31,8 +32,8 @@ public final class RecoverRule implements Rule {
         if (recovery == null) {
             return Recovery.isInDoubt(world) ? new Plan.Refuse(Reason.RESULT_UNKNOWN) : Plan.nothingToDo();
         }
-        // The steps need a leader. The exception is a stuck daemon: the force has stopped its Swarm node without
-        // starting a new one, so it gets no leader until it restarts.
+        // The steps need a leader. The exception is a stuck daemon: the forced recovery has stopped its Swarm node
+        // without starting a new one, so it gets no leader until it restarts.
         if (!world.hasLeader() && !recovery.isStuck()) {
             return Plan.nothingToDo();
         }
@@ -46,7 +47,7 @@ public final class RecoverRule implements Rule {
             case SNAPSHOT -> new Plan.Act(new Operation.Snapshot(), Reason.RECOVERING, RequiredPolicy.ANY);
             case RESTART -> planRestart(recovery, world);
             case AWAIT_RESTART -> new Plan.Wait(Reason.RECOVERING, "waiting for Docker to restart", world.now());
-            // The recovery skips a needed restart only if something blocks it.
+            // If a restart is still needed in these phases, something has blocked it, so report the blocker.
             case ACTIVATE, DONE ->
                 recovery.needsRestart() ? recovery.findRestartBlocker().orElseThrow() : Plan.nothingToDo();
         };
@@ -62,8 +63,10 @@ public final class RecoverRule implements Rule {
     }
 
     /**
-     * A drain replaces a task only after its restart delay. If Docker restarts before that, the starting leader creates
-     * the replacement, and gives it no ports unless it has a network ({@code allocateTasks} in SwarmKit).
+     * Returns whether restarting Docker now could leave a task without its host-mode ports. After a drain, Swarm
+     * replaces a task only once its restart delay has passed. If Docker restarts before that, the replacement is
+     * created while the leader starts up, and gets no ports unless it is attached to a network ({@code allocateTasks}
+     * in SwarmKit).
      */
     private static boolean wouldLosePorts(World world) {
         return world.workload().stream()

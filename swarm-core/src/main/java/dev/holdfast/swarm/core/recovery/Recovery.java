@@ -30,20 +30,24 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tracks the cleanup after this agent has run a force. The steps are the {@link Phase}s, and the rules perform them.
+ * Tracks the repairs that follow a forced recovery on this host. The steps are the {@link Phase}s, and the rules in
+ * this package perform them.
  *
- * <p>A force always requires a restart of Docker. A forced daemon no longer announces its load balancers,
- * sometimes loses its overlay network, and would force again by itself if its manager failed. If the restart is
- * impossible, it is left to the operator, and only the lost nodes are drained.
+ * <p>Docker must always be restarted after {@code --force-new-cluster}, for three reasons. The daemon no longer
+ * announces its load balancers to the other nodes ({@code addDriverInfoToCluster} in Moby). It sometimes loses its
+ * overlay networks altogether. And it keeps the flag, so that it would force another new cluster by itself if its
+ * manager failed ({@code nodeRunner.handleNodeExit} in Moby). If Holdfast cannot restart Docker, it leaves the restart
+ * to the operator, and only drains the lost nodes.
  *
- * <p>The phase is not stored. It is derived from the journal and from Docker's state, so the sequence resumes
- * after a crash of the agent. {@link Outcomes} settles what an interrupted step has done.
+ * <p>The phase is not stored. It is derived from the journal and from Docker's state, so the sequence resumes after a
+ * crash of the agent. {@link Outcomes} determines whether an interrupted step took effect.
  *
- * <p>No other class of this package reads the journal. The static methods answer for the steps that any host takes.
+ * <p>This is the only class in the package that reads the journal. Its static methods also answer questions about steps
+ * that any host can take, such as restarting Docker.
  *
- * @param forceEntry the journal entry of the force
+ * @param forceEntry the journal entry of the forced recovery
  * @param force the operation of that entry
- * @param steps the journal entries since the force
+ * @param steps the journal entries since {@code forceEntry}
  */
 public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Force force, ActionHistory steps) {
 
@@ -55,20 +59,26 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     public enum Phase {
         /** Wait until {@link HoldRule} has applied the {@link RecoveryHold}s. */
         AWAIT_HOLDS,
-        /** Write a Raft snapshot, which saves an election after the restart. */
+        /**
+         * Write a Raft snapshot. With a recent snapshot, the restarted manager becomes leader at once, instead of
+         * waiting 10 to 20 s for an election timeout ({@code campaignWhenAble} in SwarmKit).
+         */
         SNAPSHOT,
         /** Run the command that restarts Docker. */
         RESTART,
         /** The restart command has run, but the new daemon has not been observed yet. */
         AWAIT_RESTART,
-        /** Wait until {@link HoldRule} has ended the drain of this node. The recovery does not wait for the lost nodes, which may stay away for good. */
+        /**
+         * Wait until {@link HoldRule} has ended the drain of this node. The recovery does not wait for the lost nodes,
+         * which may stay away permanently.
+         */
         ACTIVATE,
         DONE
     }
 
     /**
-     * Returns the recovery from this node's last force. Returns empty if the force is too old, if it is not known
-     * to have changed the node, or if the node has left the Swarm since.
+     * Returns the recovery that follows this node's last forced recovery. Returns empty if that is too old, if it is
+     * not known to have taken effect, or if the node has left the Swarm since.
      */
     public static Optional<Recovery> of(World world) {
         return afterLastForce(world)
@@ -76,7 +86,10 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                 .filter(recovery -> recovery.forceEntry.succeeded() || recovery.isStuck());
     }
 
-    /** Returns whether Docker may need a restart, after a force of which its state does not tell whether it happened. */
+    /**
+     * Returns whether a forced recovery was interrupted, and Docker's state does not reveal whether it took effect.
+     * Docker may then need a restart, but Holdfast cannot be sure.
+     */
     static boolean isInDoubt(World world) {
         return Outcomes.isUnknown(Action.FORCE, world)
                 && world.result(new Query.InspectOverlay()).isPresent()
@@ -85,7 +98,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                         .isPresent();
     }
 
-    /** Returns the state since this host's last force, however old it is and whatever came of it. */
+    /** Returns the state since this host's last forced recovery, regardless of its age and its result. */
     static Optional<Recovery> afterLastForce(World world) {
         ActionHistory history = world.history();
         return history.lastExecuted(Action.FORCE)
@@ -114,7 +127,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /**
      * Returns whether this host should keep its VIPs although Docker is unhealthy: the outage is caused by its own
-     * force or recovery, and no other agent has a leader.
+     * forced recovery or recovery, and no other agent has a leader.
      */
     public static boolean shouldKeepVip(World world) {
 
@@ -123,13 +136,16 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                 && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::seesLeader);
     }
 
-    /** Returns whether this host is forcing, or its recovery is in progress. */
+    /** Returns whether this host is forcing a new cluster, or is performing the repairs that follow. */
     public static boolean isHealing(World world) {
         return isInProgress(world)
                 || world.history().running().stream().anyMatch(entry -> entry.action() == Action.FORCE);
     }
 
-    /** Returns whether the force stopped the Swarm node without starting a new one, which only a restart repairs. */
+    /**
+     * Returns whether the forced recovery stopped the Swarm node without starting a new one, which only a restart
+     * repairs.
+     */
     boolean isStuck() {
         return world.docker().snapshot().filter(SwarmSnapshot::isStuck).isPresent();
     }
@@ -152,8 +168,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     /**
-     * Returns whether this host's restart of Docker is still ahead. It may never happen if other managers are back and
-     * need this node's vote, because the gate then refuses it.
+     * Returns whether this host is about to restart Docker. The result is false if other managers have returned and
+     * need this node's vote for their quorum, because the gate then refuses the restart.
      */
     boolean willRestartSoon() {
         boolean wouldCostQuorum = world.managers().size() > 1
@@ -166,7 +182,10 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return world.self().filter(SwarmNode::isDrainedByHoldfast).isPresent();
     }
 
-    /** Returns whether the node has yet to be drained: this node before its restart, or a node that was lost at the force. */
+    /**
+     * Returns whether the node still has to be drained. That applies to this node before Docker restarts, and to the
+     * nodes that were lost at the time of the forced recovery.
+     */
     boolean needsDrain(SwarmNode node) {
         if (!node.isActive() || node.isDrainedByHoldfast() || wasDone(Action.DRAIN, node)) {
             return false;
@@ -178,7 +197,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                 && (isYoungerThan(Timing.AFTERMATH) || done(Action.DRAIN).isEmpty());
     }
 
-    /** Returns whether the node showed no sign of life at the force, and is not back. */
+    /** Returns whether the node was lost at the time of the forced recovery, and has not returned. */
     boolean isAway(SwarmNode node) {
         return force.lostNodes().contains(node.id()) && !node.isReady();
     }
@@ -195,7 +214,10 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                 && Writers.of(world).existOn(node);
     }
 
-    /** Each node is drained or paused only once, so that an operator can activate it again. */
+    /**
+     * Returns whether this recovery has already applied the action to the node. Each node is drained or paused only
+     * once, so that an operator can activate it again.
+     */
     boolean wasDone(Action action, SwarmNode node) {
         return done(action).stream().anyMatch(step -> step.operation().nodeIds().contains(node.id()));
     }
@@ -233,7 +255,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return needsRestart() && findRestartBlocker().isEmpty();
     }
 
-    /** Returns whether the daemon process that was forced still has to be restarted. */
+    /** Returns whether the daemon process that forced the new cluster still has to be restarted. */
     boolean needsRestart() {
         return !hasDaemonRestarted() && done(Action.RESTART_DOCKER).isEmpty();
     }
@@ -257,7 +279,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return isRestartUnknown() ? Optional.of(new Plan.Refuse(Reason.RESULT_UNKNOWN)) : checkRestartable(world);
     }
 
-    /** Returns when the latest step ended, or when the force ended if there is no step yet. */
+    /** Returns when the latest step ended, or when the forced recovery ended if there is no step yet. */
     public Timestamp lastProgress() {
         return steps.entries().reversed().stream()
                 .filter(step -> step.wasExecuted() && STEP_ACTIONS.contains(step.action()))
@@ -266,7 +288,10 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                 .endedAt();
     }
 
-    /** Returns the pins that the force has planned and this agent has not added. An unpin makes the plan obsolete. */
+    /**
+     * Returns the pins that were planned before the forced recovery and have not been added yet. Once the agent has
+     * begun to unpin services, the plan is obsolete.
+     */
     List<ServicePin> outstandingPins() {
         List<ServicePin> pins = new ArrayList<>(hasTried(Action.UNPIN) ? List.of() : force.pins());
         done(Action.PIN).stream()
@@ -294,7 +319,10 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                 .filter(entry -> entry.wasExecuted() && entry.endedAt().isYoungerThan(age, world.now()));
     }
 
-    /** Returns how often this host has drained the node for a restart of Docker, since a recent force or else in the last hour. */
+    /**
+     * Returns how often this host has drained the node for a restart of Docker. The count starts at this host's recent
+     * forced recovery if there is one, and otherwise covers the last hour.
+     */
     static long countDrainsForRestart(SwarmNode node, World world) {
         return of(world)
                 .map(recovery -> recovery.steps().executed(Action.DRAIN).stream())
@@ -313,7 +341,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return entriesByTaskId;
     }
 
-    /** Returns whether a first start or a retry is due since the step that stopped the service. */
+    /** Returns whether to start the service now, either for the first time since {@code stop}, or as a retry. */
     static boolean isStartDue(SwarmService service, ActionHistory.Entry stop, World world) {
         List<ActionHistory.Entry> attempts = world.history().after(stop).executed(Action.START_SERVICE).stream()
                 .filter(entry -> entry.operation().subject().equals(service.id()))
@@ -330,7 +358,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         Map<String, StandaloneContainer> before = new HashMap<>();
         for (ActionHistory.Entry entry :
                 attemptsWithin(Timing.SIDE_EFFECTS, world).toList()) {
-            // A command that fails may have stopped the daemon. If that kept running, any change is intentional.
+            // Even a failed restart command may have stopped the daemon, which shows as a change of Docker's state. If
+            // the daemon kept running, any change to a container was intentional and must not be undone.
             boolean disturbed = entry.failed()
                     && world.docker().lastPoll().stream()
                             .anyMatch(poll -> entry.startedAt().isBefore(poll.unchangedSince()));
@@ -346,7 +375,10 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return before;
     }
 
-    /** Returns whether no restart may have worked within the given time, and attempts are left. */
+    /**
+     * Returns whether another restart is allowed: within the given time, no restart can have succeeded, and fewer than
+     * {@link #MAX_ATTEMPTS} have failed.
+     */
     static boolean mayRestart(Duration age, World world) {
         return restartsWithin(age, world).noneMatch(ActionHistory.Entry::mayHaveSucceeded)
                 && restartsWithin(age, world)

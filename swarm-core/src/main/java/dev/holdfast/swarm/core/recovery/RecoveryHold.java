@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Holds nodes during the {@link Recovery} that follows this host's force, until Docker has restarted.
+ * Holds nodes during the {@link Recovery} that follows this host's forced recovery, until Docker has restarted.
  *
  * <ul>
  *   <li>This node is drained, so that no task starts only to be stopped again by the restart.
@@ -36,7 +36,10 @@ final class RecoveryHold {
                 .map(hold -> hold.until(NodeFacts.unchangedSince(node, world).plus(Timing.STEP)));
     }
 
-    /** Keeps this node and the survivors cordoned. A lost node is activated as soon as it is safely back. */
+    /**
+     * Keeps this node and the surviving nodes cordoned until Docker has restarted. A lost node needs no such hold, and
+     * is activated as soon as it has returned and its other holds have ended.
+     */
     private static Optional<Hold> findUntilRestart(SwarmNode node, Recovery recovery, World world) {
         if (world.isOwnNode(node.id())) {
             return Optional.of(Hold.drain(HoldReason.RECOVERING))

@@ -53,7 +53,7 @@ public sealed interface RecoveryOutcome {
         return world.history()
                 .lastExecuted(Action.FORCE)
                 .filter(force -> force.failed() && force.endedAt().isYoungerThan(Outcomes.MAX_AGE, world.now()))
-                // A leader since then means that the current loss of the quorum is a new one.
+                // If there has been a leader since then, the failure belongs to an earlier loss of the quorum.
                 .filter(force -> world.docker().leaderSeenAt().isBefore(force.endedAt()))
                 .map(force -> new Failed(force.message()));
     }

@@ -25,21 +25,24 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Restarts Docker on a node that is cut off from the overlay networks, usually because another host, the
- * <em>healer</em>, ran a force.
+ * Restarts Docker on a node that is isolated from the overlay networks. The usual cause is a forced recovery on another
+ * host, which this class calls the <em>recovering manager</em>.
  *
- * <p>Docker daemons share overlay network state by gossip, and a daemon searches for gossip peers only among the
- * managers that it knew when it started. A worker that joined through a lost manager therefore never finds the
- * healer. The rule restarts Docker in these cases, each after a grace period in which the daemon may recover by itself:
+ * <p>Docker daemons share the state of overlay networks by gossip, and a daemon looks for gossip peers only among the
+ * managers that it knew when it started ({@code rejoinClusterBootStrap} in Moby). A worker that knew only managers that
+ * are now lost therefore never finds the recovering manager. The rule restarts Docker in the following cases, each
+ * after a grace period in which the daemon may recover by itself:
  *
  * <ul>
- *   <li>The healer is missing from this node's gossip, or this worker has {@linkplain Gossip#hasDroppedItself dropped
- *       itself} from the gossip. The node first {@linkplain #needsDrain asks for a drain}.
+ *   <li>The recovering manager is missing from this node's gossip, or this worker has {@linkplain
+ *       Gossip#hasDroppedItself dropped itself} from the gossip. The node first {@linkplain #needsDrain asks for a
+ *       drain}.
  *   <li>The node is still cordoned after an absence, runs no task, and is missing from the leader's gossip.
  *   <li>This manager has dropped itself from the gossip. It needs no drain, because it can pin its own services.
  * </ul>
  *
- * <p>In the first two cases, a manager must have cleared the node for the restart. {@link RestartHold} is that side.
+ * <p>In the first two cases, a manager must have cleared the node for the restart. {@link RestartHold} implements the
+ * manager's side.
  */
 public final class RejoinGossipRule implements Rule {
 
@@ -114,7 +117,10 @@ public final class RejoinGossipRule implements Rule {
                 && !isDroppedManager(world);
     }
 
-    /** Returns whether this node is a worker that has {@linkplain Gossip#hasDroppedItself dropped itself} from the gossip. */
+    /**
+     * Returns whether this node is a worker that has {@linkplain Gossip#hasDroppedItself dropped itself} from the
+     * gossip.
+     */
     public static boolean isDroppedWorker(World world) {
         return world.docker().is(SwarmState.WORKER) && world.transientState().droppedFromGossip();
     }
@@ -127,7 +133,11 @@ public final class RejoinGossipRule implements Rule {
                 && Recovery.mayRestart(Timing.STEP, world);
     }
 
-    /** Unless there is a new force, the manager's hold expires before a second restart would be due. */
+    /**
+     * Returns whether this node runs no tasks, is isolated from the gossip, and has been cleared for a restart by a
+     * manager. This causes only one restart, because the manager's hold expires before a second one is allowed. The
+     * exception is a new forced recovery.
+     */
     private static boolean isIdleAndCleared(World world) {
         return clearingManagers(world).anyMatch(manager -> isCutOffFrom(manager, world))
                 && world.successfulResult(new Query.ListTaskContainers())
@@ -153,18 +163,18 @@ public final class RejoinGossipRule implements Rule {
         return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().filter(AgentReport::seesLeader);
     }
 
-    /** Returns the agent of the manager that has recently forced, if this node does not gossip with that manager. */
+    /** Returns the report of the recovering manager, if that manager is missing from this node's gossip. */
     public static Optional<AgentReport> findHealerMissingFromGossip(World world) {
         return findRecentHealer(world).filter(healer -> isMissingFromGossip(healer, world));
     }
 
     /**
-     * Returns the agent of the manager that has recently forced, unless this host has since gossiped with it,
-     * restarted Docker or given up on the restart.
+     * Returns the report of the manager that has recently forced a new cluster. Returns empty if this host has since
+     * gossiped with that manager, restarted Docker, or given up on the restart.
      */
     private static Optional<AgentReport> findRecentHealer(World world) {
 
-        // The latest force may have been interrupted or given up. An earlier one that took effect then counts.
+        // The most recent forced recovery may have been interrupted or abandoned, so prefer one that took effect.
         Comparator<AgentReport> recoveringFirst =
                 Comparator.comparing(report -> !report.healing().forces().recovering());
         return managerAgents(world)
@@ -174,7 +184,10 @@ public final class RejoinGossipRule implements Rule {
                 .filter(report -> !wasSeenSinceForce(report, world) && Recovery.mayRestart(forceAge(report), world));
     }
 
-    /** Once this node has found the healer, a later gap in the gossip has another cause, such as a loose cable. */
+    /**
+     * Returns whether this node has gossiped with the manager since its forced recovery. If so, a later gap in the
+     * gossip has another cause, such as a loose cable.
+     */
     private static boolean wasSeenSinceForce(AgentReport healer, World world) {
         Timestamp seenAt = world.transientState().seenInGossip().get(healer.agent());
         return seenAt != null && seenAt.isYoungerThan(forceAge(healer), world.now());
@@ -191,7 +204,10 @@ public final class RejoinGossipRule implements Rule {
                         .anyMatch(manager -> address.equals(Optional.of(manager.host())));
     }
 
-    /** Returns the time since the agent's last force. Without one, the result is too old to matter. */
+    /**
+     * Returns the time since the agent's last forced recovery. If there was none, returns an age that is too old to
+     * matter.
+     */
     private static Duration forceAge(AgentReport healer) {
         return healer.healing()
                 .forces()
@@ -200,7 +216,10 @@ public final class RejoinGossipRule implements Rule {
                 .orElse(Outcomes.MAX_AGE);
     }
 
-    /** Returns whether the manager is missing from the gossip although no firewall blocks its port, so that a restart can help. */
+    /**
+     * Returns whether the manager is missing from the gossip although no firewall blocks its port, so that a restart
+     * can help.
+     */
     private static boolean isCutOffFrom(AgentReport manager, World world) {
         return isMissingFromGossip(manager, world)
                 && gossipProbe(manager).flatMap(world::result).orElse(false);

@@ -16,9 +16,11 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Makes Swarm replace the tasks that it has {@linkplain PendingTasks#isStranded stranded}. The rule adds a constraint
- * that every node meets, and removes it again. After a change of only the constraints, Swarm replaces the tasks that
- * have no node, and keeps those that run ({@code IsTaskDirty} in SwarmKit).
+ * Makes Swarm replace {@linkplain PendingTasks#isStranded stranded} tasks, which its scheduler has left pending
+ * although a node is available.
+ *
+ * <p>The rule adds a constraint that every node meets, and later removes it again. If only the constraints of a service
+ * change, Swarm replaces the tasks that have no node, but leaves running tasks alone ({@code IsTaskDirty} in SwarmKit).
  */
 public final class RequeueTasksRule implements Rule {
 
@@ -32,7 +34,7 @@ public final class RequeueTasksRule implements Rule {
         List<Plan.Act> actions = new ArrayList<>();
         for (SwarmService service : workload.services()) {
             List<SwarmTask> tasks = tasksOf.apply(service);
-            // Any change resumes a paused update, which would replace the good tasks too.
+            // Any change to the service resumes a paused rolling update, which would replace the running tasks too.
             boolean mayResumeUpdate = service.updating() && tasks.stream().anyMatch(SwarmTask::isRunning);
             if (service.template().constraints().contains(SwarmService.REQUEUE_CONSTRAINT)) {
                 actions.add(new Plan.Act(
@@ -48,7 +50,8 @@ public final class RequeueTasksRule implements Rule {
                         service.name()));
             }
         }
-        // Neither a refusal nor the wait before a removal may hold up another service.
+        // Put refused actions and constraint removals, which have a grace period, last so that they do not hold up
+        // other services.
         actions.sort(Comparator.comparing(
                         (Plan.Act act) -> DataSafety.checkAction(act, world).orElse(act) instanceof Plan.Refuse)
                 .thenComparing(act -> act.reason() == Reason.TASKS_REQUEUED));

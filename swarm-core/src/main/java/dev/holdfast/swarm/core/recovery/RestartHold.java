@@ -10,12 +10,13 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Holds a node that is cut off from the overlay networks until its agent has restarted Docker. {@link RejoinGossipRule}
- * is the node's side. The two sides communicate only through their {@linkplain AgentReport.Healing reports}:
+ * Holds a node that is isolated from the overlay networks until its agent has restarted Docker.
+ * {@link RejoinGossipRule} implements the node's side. The two sides communicate only through their {@linkplain
+ * AgentReport.Healing reports}:
  *
  * <ol>
  *   <li>The node's agent sets {@code needsRestart}, and the node is drained. A cordoned node without tasks skips this
- *       step, and simply stays cordoned if it is missing from the gossip, because nobody could reach a task there.
+ *       step, and simply stays cordoned if it is missing from the gossip, because a task on it would be unreachable.
  *   <li>Once the node's old tasks have ended, the manager lists the node in {@code clearedForRestart}.
  *   <li>The agent restarts Docker, and the hold ends when the node is back in the gossip.
  * </ol>
@@ -38,7 +39,10 @@ final class RestartHold {
         return Optional.of(node.isCordoned() && node.isReady() ? hold.until(deadline(node, world)) : hold);
     }
 
-    /** The time for the restart begins when the node's old tasks have ended, or are no longer waited for. */
+    /**
+     * Returns when the hold expires. The time allowed for the restart begins when the node's old tasks have stopped, or
+     * when the wait for them has timed out.
+     */
     private static Timestamp deadline(SwarmNode node, World world) {
         Timestamp heldSince = NodeFacts.unchangedSince(node, world);
         Timestamp lastContainer = world.transientState().seenWithContainers().getOrDefault(node.id(), heldSince);
@@ -65,7 +69,7 @@ final class RestartHold {
 
     private static boolean asksForDrain(SwarmNode node, World world) {
         if (world.isOwnNode(node.id())) {
-            // Another manager has served this agent's request, and this one must not undo that.
+            // Another manager has drained this node at this agent's request, so this agent must not activate it again.
             return node.isDrainedByHoldfast() && RejoinGossipRule.needsDrain(world);
         }
         // An agent can claim any node id, so it may ask only for the node at its own address.
@@ -77,23 +81,31 @@ final class RestartHold {
     }
 
     private static boolean acceptsRequest(SwarmNode node, World world) {
-        // Each manager counts only its own drains, so the limit holds only if the followers leave them to the leader.
+        // Each manager counts only its own drains, so the limit on attempts works only if the followers leave these
+        // drains to the leader.
         boolean isLeftToLeader = NodeFacts.hearsLeadersAgent(world)
                 && !world.docker().lastLeaderId().equals(Optional.of(node.id()));
-        // This manager's own restart replaces its gossip, so a node that restarted earlier could be cut off again.
+        // Restarting Docker on this manager also restarts its gossip, which could isolate the node again. So this
+        // manager restarts first.
         boolean restartsFirst =
                 Recovery.of(world).filter(Recovery::willRestartSoon).isPresent();
         return !isLeftToLeader && !restartsFirst && restartWouldHelp(node, world);
     }
 
-    /** A worker's request cannot be confirmed, because only the worker can tell that it has dropped itself. */
+    /**
+     * Returns whether a restart of Docker could reconnect the node. A manager's request is checked against the gossip.
+     * A worker's request has to be trusted, because only the worker can detect that it has dropped itself.
+     */
     private static boolean restartWouldHelp(SwarmNode node, World world) {
         return (!node.isManagerByRole() || world.gossip().membershipOf(node) == Gossip.Membership.MISSING)
                 && world.workload().filter(Workload::usesOverlay).isPresent()
                 && NodeFacts.dockerResponds(node, world);
     }
 
-    /** Only the leader's view counts if its agent runs, because a follower may be the one that is cut off. */
+    /**
+     * Returns whether the node is cordoned, has no tasks, and is missing from the gossip. A follower leaves this check
+     * to the leader's agent if there is one, because the follower itself may be the isolated node.
+     */
     private static boolean isIdleOutsideGossip(SwarmNode node, World world) {
         return node.isCordoned()
                 && node.isReady()
@@ -107,14 +119,19 @@ final class RestartHold {
                         .isPresent();
     }
 
-    /** The agent's last report counts however old it is, because an agent in a container is away during the restart. */
+    /**
+     * Returns whether the node's agent has announced a restart of Docker. Its last report counts regardless of its age,
+     * because an agent that runs in a container is down during the restart.
+     */
     private static boolean isRestarting(SwarmNode node, World world) {
         return NodeFacts.agent(node, world)
                 .flatMap(agent -> agent.report().healing().intent())
                 .equals(Optional.of(Action.RESTART_DOCKER));
     }
 
-    /** Returns whether the node has an agent that is allowed to restart Docker, and its gossip port may be open. */
+    /**
+     * Returns whether the node's agent is allowed to restart Docker, and its gossip port is not known to be blocked.
+     */
     private static boolean mayRestart(SwarmNode node, World world) {
         boolean portIsBlocked = NodeFacts.gossipProbe(node, world)
                 .flatMap(world.queryResults()::get)

@@ -16,14 +16,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Returns the standalone containers (those outside any service) to the state that they had before this agent
- * restarted Docker.
+ * Returns the standalone containers (those outside any service) to the state that they had before this agent restarted
+ * Docker.
  *
- * <p>A restart can change them in both directions. The daemon tries only once to start a container, often before
- * its overlay network exists. It also starts a stopped container with the restart policy {@code always}, which
- * may take the port or the volume of the service that has replaced it.
+ * <p>A restart can change them in both directions. The daemon tries only once to start a container, often before its
+ * overlay network exists ({@code restartSwarmContainers} in Moby). It also starts a stopped container with the restart
+ * policy {@code always}, which may take the port or the volume of the service that has replaced it.
  *
- * <p>After a power cut, the daemon's one attempt fails if the Swarm has no leader yet. This rule repeats it.
+ * <p>After a power outage, that single attempt also fails if the Swarm has no leader yet. This rule then starts the
+ * container once there is a leader.
  */
 public final class RestoreContainersRule implements Rule {
 
@@ -75,7 +76,10 @@ public final class RestoreContainersRule implements Rule {
         return restores || hasJustFoundLeader(world) ? List.of(request) : List.of();
     }
 
-    /** A node that starts counts as a worker only once it has reached a leader. */
+    /**
+     * Returns whether this node has recently found a leader. That includes a worker, because Docker reports a starting
+     * node as a worker only after it has reached a leader.
+     */
     private static boolean hasJustFoundLeader(World world) {
         return (world.hasLeader() || world.docker().is(SwarmState.WORKER))
                 && !world.docker().lastPoll().orElseThrow().wasUnchangedFor(Timing.SIDE_EFFECTS);

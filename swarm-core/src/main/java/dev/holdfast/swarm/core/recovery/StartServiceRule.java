@@ -22,9 +22,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Restarts the services whose tasks Holdfast stopped while it healed the Swarm, and that Swarm does not replace
- * because of their restart policy. {@link StoppedTasks} finds these tasks. Also restarts a service whose name a restart of
- * Docker has lost.
+ * Starts services again whose tasks Holdfast stopped during a recovery, if their restart policy keeps Swarm from
+ * replacing those tasks. {@link StoppedTasks} finds them.
+ *
+ * <p>The rule also restarts a service whose DNS name no longer resolves to any of its tasks, which has been observed
+ * after a restart of Docker.
  */
 public final class StartServiceRule implements Rule {
 
@@ -71,7 +73,10 @@ public final class StartServiceRule implements Rule {
         return Rule.firstWithinLimit(actions, world);
     }
 
-    /** Returns the services that run, but whose name leads to no task. Jobs are left out, because nobody calls them. */
+    /**
+     * Returns the running services whose DNS name does not resolve to any task. Jobs are excluded, because no client
+     * connects to them.
+     */
     public static List<SwarmService> findUnbound(World world) {
         List<String> names = world.result(new Query.CheckStandaloneContainers()).orElse(List.of()).stream()
                 .filter(check -> check.kind() == CheckResult.Kind.SERVICE_NAME)
@@ -100,7 +105,10 @@ public final class StartServiceRule implements Rule {
                 : Duration.ZERO;
     }
 
-    /** Returns whether the task failed by itself, and might do so again because a service with data has yet to start. */
+    /**
+     * Returns whether the task failed by itself while a stateful service, such as its database, is not running yet.
+     * Starting the task now would probably just make it fail again.
+     */
     private static boolean mayLackDatabase(SwarmTask task, Workload workload) {
         if (task.state() != TaskState.FAILED || task.hasLostContainer()) {
             return false;

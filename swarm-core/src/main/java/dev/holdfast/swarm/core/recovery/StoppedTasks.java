@@ -19,9 +19,9 @@ import java.util.stream.Collectors;
 
 /**
  * Finds the tasks that this agent's own actions (forcing a new cluster, draining a node, restarting Docker) have
- * stopped and that Swarm has not replaced. Swarm does not replace a task that exits with 0 under the restart
- * policy {@code on-failure}, or that has used up {@code max_attempts}. Only the agent's journal distinguishes
- * such a task from one that has finished its work.
+ * stopped and that Swarm has not replaced. Swarm does not replace a task that exits with 0 under the restart policy
+ * {@code on-failure}, or that has used up {@code max_attempts} ({@code Supervisor.shouldRestart} in SwarmKit). Only the
+ * agent's journal distinguishes such a task from one that has finished its work.
  *
  * <p>A <em>slot</em> is one replica of a service: a task together with its predecessors and replacements.
  */
@@ -43,7 +43,8 @@ public final class StoppedTasks {
         Map<SwarmTask, ActionHistory.Entry> unreplaced = new HashMap<>();
         for (SwarmTask task : tasks) {
             List<SwarmTask> slot = slotOf.apply(task);
-            // Leaders date tasks by their own clocks, so an earlier task that Swarm has shut down may look newer.
+            // Timestamps come from the clocks of different hosts, so an earlier task that Swarm has shut down may look
+            // newer than the task that this agent stopped. Such tasks are left out of the comparison.
             boolean exitedOnOurStop = task.state() == TaskState.COMPLETE && entriesByTaskId.containsKey(task.id());
             List<SwarmTask> rivals = slot.stream()
                     .filter(other -> !exitedOnOurStop || !wasDrained(other))
@@ -56,8 +57,9 @@ public final class StoppedTasks {
     }
 
     /**
-     * Returns whether the slot waits out a long restart delay, and this agent has not interrupted its last run. A restart
-     * of Docker ends the waiting task, but that one never ran.
+     * Returns whether the slot belongs to a periodic job that is waiting for its next run (a long restart delay), and
+     * whose last run this agent did not interrupt. A restart of Docker ends the waiting task, but that does not count
+     * as an interruption, because the task never ran.
      */
     private static boolean awaitsNextRun(List<SwarmTask> slot, Set<String> stoppedIds) {
         return slot.stream().anyMatch(StoppedTasks::isDelayed)
@@ -73,15 +75,17 @@ public final class StoppedTasks {
             List<SwarmTask> slot,
             Map<String, ActionHistory.Entry> entriesByTaskId,
             Optional<ActionHistory.Entry> force) {
-        // If a force stops a task and Swarm replaces it, the following drain or restart ends the replacement too, or
-        // it fails for want of another service. The journal may name only the first task, so the whole slot counts.
+        // If a forced recovery stops a task and Swarm replaces it, the replacement may end too: the following drain or
+        // restart stops it, or it fails because a service that it depends on is down. The journal may name only the
+        // first task, so the whole slot is searched.
         boolean mayBeReplacement = task.state() != TaskState.COMPLETE;
         List<SwarmTask> candidates = mayBeReplacement ? slot : List.of(task);
         return candidates.stream()
                 .map(candidate -> entriesByTaskId.get(candidate.id()))
                 .filter(Objects::nonNull)
                 .max(Comparator.comparing(ActionHistory.Entry::startedAt))
-                // A replica may have exited before the force or run elsewhere, and use up its attempts during the heal.
+                // A replica that is not in the journal, because it had already exited or ran on another host, may still
+                // use up its restart attempts during the recovery.
                 .or(() -> force.filter(entry -> mayBeReplacement
                         && task.slot() > 0
                         && task.timestamp().isAfter(entry.startedAt().wall())))

@@ -2,36 +2,42 @@ package dev.holdfast.swarm.core.recovery;
 
 import java.time.Duration;
 
-/** The durations of a recovery. It ends at the latest after {@link dev.holdfast.swarm.core.world.Outcomes#MAX_AGE}. */
+/**
+ * The timeouts and polling intervals of this package. A whole recovery is also limited by
+ * {@link dev.holdfast.swarm.core.world.Outcomes#MAX_AGE}.
+ */
 final class Timing {
-    /** Swarm replaces the tasks that a force has stopped within this time. */
+    /** Swarm replaces the tasks that a forced recovery has stopped within this time. */
     static final Duration RESCHEDULE = Duration.ofMinutes(1);
 
-    /** A task or container that stops or starts within this time after a step does so because of that step. */
+    /** If a task or container stops or starts within this time after a step, the change is attributed to that step. */
     static final Duration SIDE_EFFECTS = Duration.ofMinutes(3);
 
     /**
-     * For this long after a force, a lost node is drained, and a service that has started with an empty volume
-     * is moved back. Another host's pins are left alone for as long.
+     * For this long after a forced recovery, lost nodes are drained, and a service that has started with an empty
+     * volume is moved back to its data. This is also how long a manager waits before it removes another host's pins.
      */
     static final Duration AFTERMATH = Duration.ofMinutes(5);
 
-    /** A step that takes longer no longer holds up the later ones, so that no node stays drained forever. */
+    /** The timeout of one step. After it, the later steps proceed anyway, so that no node stays drained forever. */
     static final Duration STEP = Duration.ofSeconds(90);
 
-    /** Swarm gives up a node after three missed heartbeats, which are up to 5.5 s apart. */
+    /** Swarm marks a node {@code Down} after three missed heartbeats, which are up to 5.5 s apart. */
     static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(18);
 
-    /** Most nodes find a new leader within this time. It gives up the others after 30 s. */
+    /** Most nodes register with a new leader within this time. Swarm marks the others {@code Down} after 30 s. */
     static final Duration REGISTRATION = Duration.ofSeconds(15);
 
     /** Time for Swarm to place a pending task on a node that has become available. */
     static final Duration SCHEDULING = Duration.ofSeconds(10);
 
-    /** The wait for stopping tasks, whose end Docker may never report. A restart kills them 10 s later. */
+    /**
+     * How long to wait for tasks to stop. The wait is limited because Docker may never report that they have stopped.
+     * If Docker is then restarted, it kills them after another 10 s.
+     */
     static final Duration TASK_STOP = Duration.ofSeconds(30);
 
-    /** The wait for stopping tasks with local data, before new ones may start on their node. */
+    /** How long to wait for the old tasks of {@link Writers} to stop, before new tasks may start on their node. */
     static final Duration WRITER_STOP = Duration.ofMinutes(5);
 
     /** Time for a change to show in the leader's task list. */
@@ -40,20 +46,26 @@ final class Timing {
     /** How long a pin is kept for a pending action that may need it. */
     static final Duration PENDING_ACTION = Duration.ofMinutes(10);
 
-    /** Time for a worker to find the healer's gossip unaided. It retries every minute. */
+    /**
+     * Time for a worker to find the recovering manager's gossip by itself. Docker retries once a minute
+     * ({@code rejoinClusterInterval} in Moby).
+     */
     static final Duration WORKER_GOSSIP = Duration.ofSeconds(65);
 
-    /** The same for a manager, which was measured to need up to 77 s. */
+    /** Like {@link #WORKER_GOSSIP}, but for a manager, which was measured to need up to 77 s. */
     static final Duration MANAGER_GOSSIP = Duration.ofSeconds(90);
 
-    /** The same for a cordoned node without tasks. It is short because services wait, and a restart stops no task. */
+    /**
+     * Like {@link #WORKER_GOSSIP}, but for a cordoned node without tasks. It is short because services are waiting for
+     * the node, and a restart would not stop any task.
+     */
     static final Duration IDLE_NODE_GOSSIP = Duration.ofSeconds(10);
     /** Time for Docker to open its gossip port after its node has become ready. */
     static final Duration GOSSIP_START = Duration.ofSeconds(5);
     /** Agents report every second, so an agent has missed a report after this time. */
     static final Duration REPORT_OVERDUE = Duration.ofSeconds(2);
 
-    /** How long the journal explains a stopped task. */
+    /** How long a journal entry is accepted as the explanation for a stopped task. */
     static final Duration RETENTION = Duration.ofDays(30);
 
     static final Duration POLL_URGENT = Duration.ofMillis(500);

@@ -37,7 +37,7 @@ public final class UnpinRule implements Rule {
         List<Operation.ServicePin> ownPins = removablePins.stream()
                 .filter(pin -> pinnedByThisHost.contains(pin.serviceId()))
                 .toList();
-        // Own and foreign pins have different grace periods, so one action never mixes them.
+        // This host's own pins have a shorter grace period than those of other hosts, so an action never mixes the two.
         List<Operation.ServicePin> pins = ownPins.isEmpty() ? removablePins : ownPins;
         Reason reason = ownPins.isEmpty() ? Reason.PIN_LEFT_OVER : Reason.PIN_NO_LONGER_NEEDED;
         return new Plan.Act(new Operation.Unpin(pins), reason, RequiredPolicy.ANY, Operation.ServicePin.describe(pins));
@@ -71,7 +71,11 @@ public final class UnpinRule implements Rule {
                         .allMatch(node -> node != null && willStayInSwarm(node, world) && !mayBeStopping(node, world));
     }
 
-    /** A paused node has kept its tasks. One that an overruled leader has told to stop is listed as running until it ends. */
+    /**
+     * Returns whether a task on the node may be stopping although Swarm lists it as running. A node that was paused
+     * during the recovery has kept its tasks. However, after a split-brain, the other side's leader may have told one
+     * of them to stop, and the current leader learns that only when the task has ended.
+     */
     private static boolean mayBeStopping(SwarmNode node, World world) {
         return Recovery.of(world).stream().anyMatch(recovery -> recovery.wasDone(Action.PAUSE, node))
                 && world.transientState().nodeTimers().healthSince(node).isYoungerThan(Timing.WRITER_STOP, world.now());

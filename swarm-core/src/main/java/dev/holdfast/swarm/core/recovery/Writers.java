@@ -38,7 +38,10 @@ public final class Writers {
         return new Writers(TaskMap.EMPTY, workload);
     }
 
-    /** A service that has been removed counts as a writer, because a new service may use its volumes. */
+    /**
+     * Returns whether the service is a writer. A removed service counts as one, because a new service may use its
+     * volumes.
+     */
     boolean isWriter(String serviceId) {
         return findService(serviceId).map(SwarmService::localData).orElse(true);
     }
@@ -67,7 +70,10 @@ public final class Writers {
         return Stream.concat(listed, lastSeen).filter(this::isWriter).collect(Collectors.toSet());
     }
 
-    /** Prefers the task map, which also knows how the mounts look on the hosts that run the service. */
+    /**
+     * Looks up a service. The task map takes precedence, because it also reflects whether the service's mounts are
+     * local on the hosts that run it.
+     */
     private Optional<SwarmService> findService(String id) {
         return Stream.concat(taskMap.services().stream().map(TaskMap.Service::spec), workload.services().stream())
                 .filter(service -> service.id().equals(id))

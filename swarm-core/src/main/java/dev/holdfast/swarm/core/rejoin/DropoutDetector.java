@@ -22,18 +22,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Determines for {@link RejoinRule} whether this manager has dropped out of its Swarm and must leave and join
- * again. The local Docker daemon cannot know that, so the detector asks the agents that have a leader how their
- * leader lists this node.
+ * Determines for {@link RejoinRule} whether this manager has dropped out of its Swarm and must leave and join again.
+ * The local Docker daemon cannot know that, so the detector asks the agents that have a leader how their leader lists
+ * this node.
  *
- * <p>Each force increments the cluster's <em>epoch</em>. A <em>fork</em> is a Raft state that lives on beside the
- * forced one. There are two cases:
+ * <p>Each forced recovery increments the cluster's <em>epoch</em>. A <em>fork</em> is a copy of the Raft state that is
+ * still in use after another manager has forced a new cluster, as in a split-brain. A manager can drop out in two ways:
+ *
  * <ol>
- * <li>The local manager no longer runs, and Docker reports a worker or a broken node. The node rejoins, unless
- * it was demoted or removed on purpose ({@link #interpretStatus}).
- * <li>The local manager runs, but another agent has a different leader. The node rejoins if its Raft state is
- * the older fork, if it loses the tie between two forks, or if its address has changed
- * ({@link #compareRaftStates}).
+ *   <li>The local manager no longer runs, and Docker reports a worker or a broken node. The node rejoins, unless it was
+ *       demoted or removed on purpose ({@link #interpretStatus}).
+ *   <li>The local manager runs, but another agent has a different leader. The node rejoins if its Raft state is the
+ *       older fork, if it loses the tie-break between two forks, or if its address has changed
+ *       ({@link #compareRaftStates}).
  * </ol>
  *
  * @param snapshot the latest state of the local Docker daemon
@@ -51,7 +52,9 @@ record DropoutDetector(
 
     /** The node has dropped out, according to the named agent. */
     record MustRejoin(Reason cause, String agent) implements Verdict {
-        /** Returns whether the node has a Raft state that is older than the other one, or that has lost the tie. */
+        /**
+         * Returns whether the node has a Raft state that is older than the other one, or that has lost the tie-break.
+         */
         boolean isFork() {
             return cause == Reason.SPLIT_BRAIN_STALE || cause == Reason.SPLIT_BRAIN_BOTH_FORCED;
         }
@@ -186,13 +189,13 @@ record DropoutDetector(
         boolean broken = snapshot.state() == SwarmState.BROKEN;
         return switch (status.kind()) {
             case REACHABLE -> nothingToDo(Reason.REACHABLE_FROM_LEADER, describeSource(peer));
-            // A role changes only on purpose, so a demoted node stays a worker.
+            // Roles never change by accident, so an operator has demoted the node, and it stays a worker.
             case WORKER -> nothingToDo(Reason.REMOVED_BY_OPERATOR, describeSource(peer));
             case MANAGER_NOT_IN_RAFT ->
                 new MustRejoin(broken ? Reason.ERROR : Reason.MANAGER_NOT_IN_RAFT, peer.agent());
             case ABSENT -> {
-                // A force may have continued from a Raft state that never contained this node. Without a force, only a
-                // deliberate removal explains the absence.
+                // A forced recovery may have continued from an old Raft state that never contained this node. If there
+                // was none, the node can only have been removed on purpose.
                 boolean forcedSince = peer.stateVersion().epoch() > ownNode().epoch();
                 if (forcedSince && !status.demoted()) {
                     yield new MustRejoin(Reason.EVICTED, peer.agent());
@@ -220,7 +223,7 @@ record DropoutDetector(
             return verdictForOlderFork(peer);
         }
         if (!world.hasLeader()) {
-            // With equal epochs there was no force, so the leader has every change that this node has.
+            // Equal epochs mean that no new cluster was forced, so the leader has every change that this node has.
             boolean cutOffByNewAddress = peerEpoch == ownEpoch
                     && snapshot.state() == SwarmState.NO_LEADER
                     && !status.isWorkingMember()
@@ -237,7 +240,10 @@ record DropoutDetector(
         return refuse(Reason.SPLIT_BRAIN_TIED, peer.agent() + " is on the other side");
     }
 
-    /** Gives up an older fork. A working quorum of several managers is given up only with {@code rejoin = force}. */
+    /**
+     * Decides for a manager with an outdated fork. It rejoins, unless its fork is a working quorum of several managers,
+     * which is abandoned only with the setting {@code rejoin = force}.
+     */
     private Verdict verdictForOlderFork(AgentReport peer) {
         // Unreachable managers count too: they may return soon.
         int managers = snapshot.managers().size();
@@ -254,8 +260,8 @@ record DropoutDetector(
      * against several managers, or against a single manager with a smaller node id.
      */
     private boolean losesTieBreak(AgentReport other, NodeStatus status) {
-        // If the other Raft group still contains this node, only this node forced, and Docker will discard the other
-        // state by itself.
+        // If the other Raft group still contains this node, only this node has forced a new cluster, and Docker will
+        // discard the other state by itself.
         boolean removedByOtherForce = status.kind() == NodeStatus.Kind.MANAGER_NOT_IN_RAFT
                 || (status.kind() == NodeStatus.Kind.ABSENT && !status.demoted());
         boolean otherHasSmallerId = SwarmNode.ID_ORDER.compare(other.swarm().leaderId(), snapshot.nodeId()) < 0;

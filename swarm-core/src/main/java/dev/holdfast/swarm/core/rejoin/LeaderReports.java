@@ -10,11 +10,11 @@ import java.util.Optional;
 
 /**
  * The current reports of the other agents that have a leader of this node's cluster. A manager that has dropped out
- * uses them to choose the agents to ask. After a force, one cluster can have several leaders, each with its own Raft
- * state.
+ * uses them to choose the agents to ask. After a forced recovery, one cluster can have several leaders, each with its
+ * own Raft state.
  *
- * @param reports the reports, ordered by descending epoch (the number of such forces); within an epoch, agents that
- *     run on a leader come first
+ * @param reports the reports, ordered by descending epoch (the number of forced recoveries); within an epoch, agents
+ *     that run on a leader come first
  */
 record LeaderReports(List<AgentReport> reports) {
     static LeaderReports of(World world, OwnNode own) {

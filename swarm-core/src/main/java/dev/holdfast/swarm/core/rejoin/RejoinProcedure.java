@@ -44,8 +44,9 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
     /** Time for Docker to complete a leave or a join, which continues even after the API call has timed out. */
     private static final Duration DOCKER_TIMEOUT = Duration.ofMinutes(2);
     /**
-     * For this long the node joins only a Raft state that is at least as new as the newest one reported at the time
-     * of the leave. The restriction expires, because that state may be gone or falsely reported.
+     * For this long after the leave, the node only joins a Raft state that is at least as new as the newest one that
+     * was reported at that time. The restriction expires because that state may no longer exist, or the report may have
+     * been false.
      */
     private static final Duration NEWEST_STATE_ONLY_PERIOD = Duration.ofMinutes(10);
     /** Attempts to copy the labels, or to reconnect a container. With their backoff, they outlast a leader election. */
@@ -105,8 +106,8 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
     }
 
     /**
-     * Returns the id of the node whose labels to copy. After a force from a Raft state that predates the former node,
-     * the Swarm lists this host only under an even earlier id.
+     * Returns the id of the node whose labels to copy. After a forced recovery from a Raft state that predates the
+     * former node, the Swarm lists this host only under an even earlier id.
      */
     private String findLabelSource(SwarmSnapshot snapshot) {
         String formerId = leave.formerNode().id();
@@ -132,8 +133,9 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
     }
 
     /**
-     * Returns the delay before a step. Only steps that give up are delayed: aborting the join, and ending without
-     * the labels, which need a leader that a new manager may not see at once.
+     * Returns the delay before a step. Only the two steps that give up on something are delayed. One aborts the join.
+     * The other ends the procedure without copying the labels, which requires a leader that a new manager may not see
+     * at once.
      */
     Duration gracePeriod(Operation operation) {
         boolean givesUp = operation instanceof Operation.AbortJoin
@@ -173,7 +175,10 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         };
     }
 
-    /** A broken node leaves without stopping its tasks. They serve on while there is no Swarm to join. */
+    /**
+     * Stops a task that Docker has left running, as it does when a broken node leaves the Swarm. The task keeps serving
+     * clients for as long as there is no Swarm to join.
+     */
     private Plan planStop(TaskContainer task) {
         Operation stop = new Operation.StopContainer(task.containerId());
         boolean wasTried = completedAttempts(Action.STOP_CONTAINER)
@@ -185,7 +190,9 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
                 : new Plan.Act(stop, Reason.JOIN_AWAITS_OLD_TASKS, RequiredPolicy.ANY, task.service());
     }
 
-    /** Returns whether the task uses local data. Such a task may be left from an even earlier node id of this host. */
+    /**
+     * Returns whether the task uses local data. Such a task may be left over from an even earlier node id of this host.
+     */
     private boolean usesLocalData(TaskContainer task) {
         return world.persistentState().taskMap().services().stream()
                 .anyMatch(service ->
@@ -193,8 +200,8 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
     }
 
     /**
-     * Returns the agents to ask for readmission, in order. Their Raft states are compared by epoch, which counts the
-     * forces.
+     * Returns the agents to ask for readmission, in order of preference. Their Raft states are compared by epoch, which
+     * is the number of forced recoveries.
      */
     private List<String> agentsToJoinThrough() {
         LeaderReports peersWithLeader = LeaderReports.of(world, leave.formerNode());

@@ -41,20 +41,22 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Makes a manager that has dropped out of its Swarm leave and join again. {@code docker swarm leave} deletes the
- * node's Raft state, so several checks come first:
+ * Makes a manager that has dropped out of its Swarm leave and join again. {@code docker swarm leave} deletes the node's
+ * Raft state, so several checks come first:
+ *
  * <ol>
- * <li>{@link DropoutDetector} finds that the node has dropped out.
- * <li>{@link #planLeave} verifies that the node could join again, and that no service, secret or other object is
- * lost.
- * <li>The {@link #gracePeriod} gives Docker time to recover by itself.
- * <li>This agent asks another manager's agent to readmit the node ({@link #consentQuery}). To protect the quorum,
- * that agent may first demote the node, which takes it out of Raft.
- * <li>The node leaves. From then on, this rule delegates to the {@link RejoinProcedure}.
+ *   <li>{@link DropoutDetector} finds that the node has dropped out.
+ *   <li>{@link #planLeave} verifies that the node could join again, and that no service, secret or other object is
+ *       lost.
+ *   <li>The {@link #gracePeriod} gives Docker time to recover by itself.
+ *   <li>This agent asks another manager's agent to readmit the node ({@link #consentQuery}). To protect the quorum,
+ *       that agent may first demote the node, which takes it out of Raft.
+ *   <li>The node leaves. From then on, this rule delegates to the {@link RejoinProcedure}.
  * </ol>
  *
- * <p>An <em>epoch</em> counts the forces. A <em>fork</em> is a Raft state that lives on beside the result of that
- * command on another host. It has a lower epoch ({@code SPLIT_BRAIN_STALE}), or the same epoch if both hosts ran the command
+ * <p>The <em>epoch</em> of a Raft state is the number of forced recoveries in its history. A <em>fork</em> is a copy of
+ * the Raft state that is still in use after another manager has forced a new cluster. A fork has a lower epoch
+ * ({@code SPLIT_BRAIN_STALE}), or the same epoch if both sides have forced a new cluster
  * ({@code SPLIT_BRAIN_BOTH_FORCED}).
  */
 public final class RejoinRule implements Rule {
@@ -221,7 +223,7 @@ public final class RejoinRule implements Rule {
         return request.isPresent() && world.result(request.get()).isPresent();
     }
 
-    /** Extends the grace period so that it restarts whenever the fork loses or finds its leader. */
+    /** Returns the grace period for an outdated fork, which restarts whenever the fork loses or regains its leader. */
     private static Duration staleForkGrace(Plan.Act action, World world) {
         Timestamp proposedAt = world.transientState().pendingSince(action, world.now());
         DockerState docker = world.docker();
@@ -258,9 +260,9 @@ public final class RejoinRule implements Rule {
     }
 
     /**
-     * Returns the managers of which one must be reachable before a host with a new address asks for readmission. If
-     * the Swarm runs over a VPN that is down, the host seems to have lost its address while the agents still
-     * communicate over the LAN. A request could then get the node demoted although it cannot join again.
+     * Returns the managers to probe, at least one of which must be reachable before a host with a new address asks for
+     * readmission. If the Swarm runs over a VPN that is down, the host seems to have lost its address while the agents
+     * still communicate over the LAN. A request could then get the node demoted although it cannot join again.
      */
     private static List<Endpoint> managersToReachFirst(
             World world, OwnNode ownNode, List<AgentReport> peersWithLeader) {
@@ -298,8 +300,8 @@ public final class RejoinRule implements Rule {
     }
 
     /**
-     * Returns, on the manager that is asked for readmission, what must come before the node leaves: pins for its
-     * services, a wait or a refusal. Returns empty if it may leave now.
+     * Returns what has to happen before a node may leave the Swarm: an action that pins its services, a wait, or a
+     * refusal. Returns empty if the node may leave now. This runs on the manager that is asked for readmission.
      */
     public static Optional<Plan> planBeforeLeave(World world, String nodeId) {
         // A node that is down or has already left has no tasks to protect.

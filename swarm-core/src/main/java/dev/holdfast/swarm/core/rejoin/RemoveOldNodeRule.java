@@ -23,15 +23,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Removes the old entry from {@code docker node ls} when a host leaves and joins again under a new node id.
- * Docker would keep the entry forever, and an old manager entry would still count towards the Raft quorum. The
- * rule handles three cases:
+ * Removes the old entry from {@code docker node ls} when a host leaves and joins again under a new node id. Docker
+ * would keep the entry forever, and an old manager entry would still count toward the Raft quorum. The rule handles
+ * three cases:
+ *
  * <ol>
- * <li>Before the join, the host asks a manager for readmission. That manager demotes the old entry if the quorum
- * would not survive both the old entry and a failure of the new node.
- * <li>After the join, the old entry is down while a <em>successor</em>, an entry with the same host name and
- * address, is ready. The VRRP MASTER demotes the old entry, and then removes it.
- * <li>A join that never completes leaves a blank entry, which the VRRP MASTER removes after a timeout.
+ *   <li>Before the join, the host asks a manager for readmission. That manager demotes the old entry if the quorum
+ *       would not survive both the old entry and a failure of the new node.
+ *   <li>After the join, the old entry is down while a <em>successor</em>, an entry with the same host name and address,
+ *       is ready. The VRRP MASTER demotes the old entry, and then removes it.
+ *   <li>A join that never completes leaves a blank entry, which the VRRP MASTER removes after a timeout.
  * </ol>
  */
 public final class RemoveOldNodeRule implements Rule {
@@ -40,7 +41,7 @@ public final class RemoveOldNodeRule implements Rule {
 
     /** Time after which a join counts as failed. A joining node normally sends a heartbeat within seconds. */
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(10);
-    /** Two entries that were both ready for longer than this are different hosts behind one NAT. */
+    /** If two entries were both ready for longer than this, they are different hosts behind the same NAT. */
     private static final Duration MAX_OVERLAP = Duration.ofMinutes(5);
 
     @Override
@@ -111,7 +112,9 @@ public final class RemoveOldNodeRule implements Rule {
         };
     }
 
-    /** Returns whether this is the blank entry that a manager's join leaves if the leader cannot connect back. */
+    /**
+     * Returns whether this is the blank entry that is left over if the leader cannot connect back to a joining manager.
+     */
     private static boolean isIncompleteJoin(SwarmNode node) {
         return node.isUnknown()
                 && node.hostname().isEmpty()

@@ -64,8 +64,8 @@ public final class BackgroundPolling {
         boolean autolock = world.cluster().filter(ClusterFacts::autolock).isPresent()
                 || world.docker().is(SwarmState.LOCKED);
         if (world.hasLeader() || (canWrite && (autolock || isCertainlyNotManager(world)))) {
-            // A manager saves the join tokens for a later rejoin, and any other node deletes them.
-            // Under autolock, a stolen disk must not open the Swarm.
+            // A manager saves the join tokens for a later rejoin, and any other node deletes them. With autolock, the
+            // tokens are never saved, because a stolen disk must not give access to the Swarm.
             Query<Boolean> syncTokens = new Query.SyncJoinTokens(world.hasLeader() && !autolock);
             boolean tokensSynced = world.result(syncTokens).orElse(false);
             requests.add(new PollRequest(syncTokens, tokensSynced ? IDLE_INTERVAL : NORMAL_INTERVAL));
@@ -119,7 +119,7 @@ public final class BackgroundPolling {
             return URGENT_INTERVAL;
         }
         return switch (state.get()) {
-            // The VRRP MASTER is the host that heals the Swarm, so it needs the freshest data.
+            // The VRRP MASTER is the host that recovers the Swarm, so it needs the freshest data.
             case NO_LEADER -> world.responsibilities().isMaster() ? URGENT_INTERVAL : FAST_INTERVAL;
             case ELECTING, STARTING -> FAST_INTERVAL;
             default -> hasRecentTrouble(world) ? FAST_INTERVAL : NORMAL_INTERVAL;

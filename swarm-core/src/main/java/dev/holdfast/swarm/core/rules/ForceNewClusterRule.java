@@ -16,13 +16,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Heals a lost quorum with a force, which makes this node the only manager.
+ * Recovers from a lost quorum by running the equivalent of {@code docker swarm init --force-new-cluster}, which makes
+ * this node the only manager.
  *
- * <p>Normally the VRRP MASTER, the host that holds the virtual IP address, runs the command. In two cases it
- * delegates the job to another host, which {@link HealerSelection} chooses:
+ * <p>Normally the VRRP MASTER, the host that owns the VIP, runs the command. In two cases it delegates the job to
+ * another host, which {@link HealerSelection} chooses:
+ *
  * <ul>
- * <li>The MASTER is unable to heal. It skips the preconditions, and only reports the reply of its substitute.
- * <li>The other host has a newer Raft state. One of the preconditions then holds the MASTER back.
+ *   <li>The MASTER is unable to recover the Swarm. It skips the preconditions, and only reports the reply of its
+ *       substitute.
+ *   <li>The other host has a newer Raft state. One of the preconditions then keeps the MASTER from acting.
  * </ul>
  *
  * <p>An operator's {@code holdfast heal now} is never delegated.
@@ -50,7 +53,7 @@ public record ForceNewClusterRule(List<ForceCondition> conditions) implements Ru
         }
         Optional<AgentReport> delegate = HealerSelection.findDelegate(world);
         if (delegate.isPresent()) {
-            // The request to heal expires on the other host, so it is repeated like a poll.
+            // The request expires on the other host, so it is repeated like a poll.
             requests.add(new PollRequest(HealerSelection.healRequestTo(delegate.get()), ForceEvidence.PROBE_INTERVAL));
         }
         return requests;

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Optional;
 import java.util.Set;
 
-/** Writes the healer's decisions as sentences for the log. Each line ends with the label of its {@link Reason}. */
+/** Formats the plans of the self-healing rules as log lines. Each line ends with the label of its {@link Reason}. */
 public final class PlanLog {
 
     private static final Set<Reason> ROUTINE_WAITS = Set.of(Reason.STALE_EVIDENCE, Reason.GRACE, Reason.RECOVERING);

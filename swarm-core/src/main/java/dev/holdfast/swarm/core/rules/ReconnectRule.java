@@ -22,9 +22,9 @@ import java.util.Set;
 /**
  * Resets Docker's stalled TCP connections to a manager as soon as that manager accepts new connections.
  *
- * <p>During a network partition, TCP doubles its retransmission timeout up to two minutes. Raft keeps such a
- * connection, so a host stays out of the Swarm long after its link is back. After a reset Docker reconnects at
- * once, and Raft resends what was lost.
+ * <p>During a network partition, TCP doubles its retransmission timeout up to two minutes. Docker has been observed to
+ * keep using such a connection for Raft, so a host stays out of the Swarm long after its link is back. After a reset
+ * Docker reconnects at once, and Raft resends what was lost.
  */
 final class ReconnectRule implements Rule {
 
@@ -83,9 +83,9 @@ final class ReconnectRule implements Rule {
     }
 
     /**
-     * Returns whether both this node and the given manager lack a leader while another host has one, as after a force
-     * on that host. Both should reach the leader first. Between themselves they only start elections, which delay their
-     * return and could give the old Raft state a leader.
+     * Returns whether both this node and the given manager lack a leader while another host has one, as after a forced
+     * recovery on that host. Both should reach the leader first. If they connected to each other, they would only start
+     * elections, which delay their return and could give the old Raft state a leader.
      */
     private static boolean areBothCutOffFromLeader(Manager manager, World world) {
         List<AgentReport> reports = world.clusterReports(SwarmSnapshot.MAX_AGE);

@@ -17,9 +17,9 @@ import java.util.regex.Pattern;
 /**
  * Removes the VXLAN links that Docker has leaked.
  *
- * <p>To remove an overlay network, Docker moves its VXLAN link to the host's namespace and deletes it there. If
- * the daemon exits between the two steps, the link stays until the next reboot. Every task on that network then
- * fails with "error creating vxlan interface: file exists".
+ * <p>To remove an overlay network, Docker moves its VXLAN link to the host's namespace and deletes it there
+ * ({@code destroySandbox} in Moby's overlay driver). If the daemon exits between the two steps, the link stays until
+ * the next reboot. Every task on that network then fails with "error creating vxlan interface: file exists".
  */
 final class RemoveLinkRule implements Rule {
 

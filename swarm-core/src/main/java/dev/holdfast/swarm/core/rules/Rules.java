@@ -26,13 +26,14 @@ import java.util.Optional;
  * round, only the first action runs. Each constant gives its rule a name and delegates to it.
  */
 public enum Rules implements LabelledEnum, Rule {
-    // Pinning services to the hosts with their data comes first, because Swarm moves tasks within seconds of a force.
+    // Pinning services to the hosts with their data comes first, because Swarm moves tasks within seconds of a forced
+    // recovery.
     PIN(new PinRule()),
 
-    // A force (docker swarm init --force-new-cluster) restores a lost quorum.
+    // A forced recovery (docker swarm init --force-new-cluster) restores a lost quorum.
     FORCE(new ForceNewClusterRule(ForceConditions.ALL)),
 
-    // These rules repair the side effects of a force.
+    // These rules repair the side effects of a forced recovery.
     RECOVER(new RecoverRule()),
     RESTORE_CONTAINERS(new RestoreContainersRule()),
 

@@ -31,7 +31,7 @@ public record ActionHistory(List<Entry> entries) {
     private static final Duration RATE_LIMIT_WINDOW = Duration.ofHours(1);
     private static final int MAX_DOUBLINGS = 4;
 
-    /** Even a cancelled attempt costs a disk write and requests to the other agents. */
+    /** Even a canceled attempt costs a disk write and requests to the other agents. */
     private static final Duration BACKOFF_AFTER_CANCEL = Duration.ofSeconds(10);
 
     /** The time for every Docker daemon to notice the effect of a cluster-wide action. */
@@ -63,7 +63,7 @@ public record ActionHistory(List<Entry> entries) {
             return act.operation();
         }
 
-        /** Returns whether the attempt has ended without being cancelled, so that it may have changed something. */
+        /** Returns whether the attempt has ended without being canceled, so that it may have changed something. */
         public boolean wasExecuted() {
             return result != Result.RUNNING && result != Result.CANCELLED;
         }
@@ -73,12 +73,14 @@ public record ActionHistory(List<Entry> entries) {
             return result == Result.SUCCESS;
         }
 
-        /** Returns whether the call failed. An attempt that the agent's own end has interrupted is no failure. */
+        /**
+         * Returns whether the call failed. An attempt that was interrupted because the agent stopped does not count.
+         */
         public boolean failed() {
             return result == Result.FAILURE;
         }
 
-        /** Returns whether the attempt ran to its end, and so counts towards a limit of attempts. */
+        /** Returns whether the attempt ran to completion, and so counts toward a limit on attempts. */
         public boolean wasAnswered() {
             return succeeded() || failed();
         }
@@ -142,14 +144,14 @@ public record ActionHistory(List<Entry> entries) {
         return Optional.empty();
     }
 
-    /** Returns the latest executed force. */
+    /** Returns the latest executed forced recovery. */
     public Optional<Operation.Force> lastForce() {
         return lastExecuted(Action.FORCE).map(entry -> (Operation.Force) entry.operation());
     }
 
     /**
-     * Returns the epoch (the count of forces in the history of the Raft state) that the latest force started, or the
-     * initial epoch 0 unless that force ran under the given node id.
+     * Returns the epoch that this agent's latest forced recovery started, or 0 if that recovery did not run under the
+     * given node id. The epoch is the number of forced recoveries in the history of a Raft state.
      */
     long forcedEpoch(Optional<String> nodeId) {
         return lastExecuted(Action.FORCE)

@@ -8,14 +8,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How well this host can serve each of its virtual IP addresses, judged by its containers and published ports.
- * {@code AddressPolicy} derives each value from the previous one in every reconciliation round. The agent turns
- * it into VRRP priorities, so that an address moves to a host where its service works.
+ * How well this host can serve each of its VIPs, based on its containers and published ports. {@code AddressPolicy}
+ * derives each value from the previous one in every reconciliation round. The agent turns it into VRRP priorities, so
+ * that a VIP moves to a host where its service works.
  *
  * @param agentName this agent's name; empty until the agent has registered its routers
  * @param routers this host's VRRP routers
- * @param containers the local containers that claim an address, as Docker last listed them
- * @param assessments the assessment of this host for each address
+ * @param containers the local containers that claim a service VIP, as Docker last listed them
+ * @param assessments the assessment of this host for each VIP
  * @param report the part of this state that is sent to the other agents
  */
 public record AddressTracking(
@@ -27,24 +27,24 @@ public record AddressTracking(
     static final AddressTracking INITIAL =
             new AddressTracking(Optional.empty(), List.of(), List.of(), Map.of(), AddressReport.EMPTY);
 
-    /** How suitable this host is to hold an address, from best to worst. */
+    /** How suitable this host is to own a VIP, from best to worst. */
     public enum Fitness {
-        /** This host can serve the address. */
+        /** This host can serve the VIP. */
         FIT,
         /** No peer has reached this host's ports yet, so its router does not preempt. */
         UNPROVEN,
-        /** Another host would serve the address better, so this router has the lowest priority. */
+        /** Another host would serve the VIP better, so this router has the lowest priority. */
         OUTDONE,
-        /** No local container serves the address, so the router is in the FAULT state. */
+        /** No local container serves the VIP, so the router is in the FAULT state. */
         UNFIT
     }
 
     /**
-     * The assessment of this host for one address.
+     * The assessment of this host for one VIP.
      *
      * @param explanation the reason for the fitness, for display only
-     * @param lastHandOver when this host last decided to hand the address over
-     * @param lastClaimed when a container on any host last claimed the address; empty if none has lately
+     * @param lastHandOver when this host last decided to hand the VIP over
+     * @param lastClaimed when a container on any host last claimed the VIP; empty if none has done so recently
      */
     public record Assessment(
             Fitness fitness,
@@ -61,8 +61,8 @@ public record AddressTracking(
      * @param proven whether this host has had a stable result other than {@code BEHIND} since its router joined the
      *     election
      * @param missingPorts the ports that count as failed on this host
-     * @param worseSince since when another host has had better ports, whether or not it could take the address;
-     *     until the first comparison, the start
+     * @param worseSince since when another host has had better ports, whether or not it could take over the VIP. Until
+     *     the first comparison, this is the time at which tracking started
      */
     public record PortStatus(
             PortComparison comparison,

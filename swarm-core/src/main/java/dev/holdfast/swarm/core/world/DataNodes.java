@@ -60,7 +60,7 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
             // Swarm normally keeps the ended tasks of the previous hosts. If they have vanished, an isolated manager
             // has forced a new cluster from older state, which is what moved the service.
             boolean rolledBackByForce = tasks.stream().noneMatch(task -> current.contains(hostOf.apply(task)));
-            // An operator who moves the service back has chosen which data to keep. If a heal moved it back, the
+            // An operator who moves the service back has chosen which data to keep. If a recovery moved it back, the
             // operator must still be told about the data that was written elsewhere.
             boolean movedBackByOperator = onOriginalHost && !spec.isPinned() && !rolledBackByForce;
             if (movedBackByOperator) {

@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Times the startup of a Docker daemon that has not found a Swarm leader yet. Docker reports such a node as {@code
- * pending}. After a power cut the other managers are probably still booting, so the agent waits {@code
- * swarm.heal.boot-grace} from {@code pendingSince} before it forces a new cluster.
+ * Times the startup of a Docker daemon that has not found a Swarm leader yet. Docker reports such a node as
+ * {@code pending}. After a power outage the other managers are probably still booting, so the agent waits
+ * {@code swarm.heal.boot-grace} from {@code pendingSince} before it forces a new cluster.
  *
  * @param stopped whether the daemon was last found not running
  * @param pendingSince since when the node has been pending; empty unless it is starting
@@ -42,16 +42,17 @@ public record DockerStartup(boolean stopped, Optional<Timestamp> pendingSince) {
     private boolean isStarting(SwarmSnapshot snapshot) {
         return switch (snapshot.localState()) {
             case PENDING -> true;
-            // If the Swarm node restarts itself while it is pending, Docker reports "error" from then on. So
-            // "error" is part of the startup if it directly follows a stopped daemon or a pending node.
+            // If the Swarm node restarts itself while it is pending, Docker reports "error" from then on
+            // (nodeRunner.State in Moby). So "error" is part of the startup if it directly follows a stopped daemon or
+            // a pending node.
             case ERROR -> stopped || pendingSince.isPresent();
             case OTHER -> false;
         };
     }
 
     /**
-     * Returns whether this host still lacks its Swarm address. After a power cut the DHCP server may boot last. Until
-     * then the managers cannot find each other, so that time does not count as waiting for them.
+     * Returns whether this host still lacks its Swarm address. After a power outage the DHCP server may boot last.
+     * Until then the managers cannot find each other, so that time does not count as waiting for them.
      */
     private static boolean isWaitingForAddress(SwarmSnapshot snapshot, World world) {
         Optional<InetAddress> ownAddress = snapshot.nodeIp();

@@ -94,8 +94,8 @@ public record DockerState(Optional<Timed<PollResult>> lastPoll, Timestamp leader
     }
 
     private boolean continuesLastPoll(SwarmSnapshot latest, Timestamp now) {
-        // During a long gap between polls, a leader may have come and gone. A hanging daemon is the exception:
-        // there the gaps are just the timeouts of the polls.
+        // During a long gap between polls, a leader may have come and gone. The exception is a hanging daemon, whose
+        // gaps only mean that each poll had to time out.
         boolean uninterrupted = isFresh(now) || is(SwarmState.DOCKER_DOWN);
         return uninterrupted
                 && is(latest.state())

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  */
 public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
     static DryRun begin(World real, HypotheticalLoss loss) {
-        // The forecast is about automatic healing, so it ignores a running "holdfast heal now".
+        // The forecast is about automatic recovery, so it ignores a running "holdfast heal now".
         return new DryRun(real, loss, real.update(new Observation.OperatorRequested(OperatorRequest.IDLE)))
                 .advanceTo(real.now());
     }
@@ -101,7 +101,7 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
         return loss.cutOff().stream().anyMatch(realWorld::isOwnNode);
     }
 
-    /** A {@link Witness} is probed over the Swarm's network, so a host that is cut off loses the witness too. */
+    /** A {@link Witness} is probed over the Swarm's network, so a host that is isolated loses the witness too. */
     private Witness.ProbeResult predictWitness(Witness.ProbeResult actual) {
         String name = actual.witness().toString();
         boolean lost =

@@ -14,19 +14,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Detects a <em>foreign force</em>: a force that an operator or a script ran instead of the agent. Docker sends no
- * event for it, so it is inferred from how the list of managers changes.
+ * Detects a <em>foreign force</em>: a {@code docker swarm init --force-new-cluster} that an operator or a script ran
+ * instead of the agent. Docker sends no event for it, so it is inferred from how the list of managers changes.
  */
 final class ForeignForceDetector {
-    /** A force that is dated further in the future is ignored, because it would hide all later forces. */
+    /** A forced recovery that is dated further in the future is ignored, because it would mask all later ones. */
     private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
 
-    /** How long after the agent's own force a change of the managers is attributed to that force. */
+    /** How long after the agent's own forced recovery a change of the managers is attributed to it. */
     private static final Duration OWN_FORCE_WINDOW = Duration.ofMinutes(2);
 
     private ForeignForceDetector() {}
 
-    /** Returns the latest of the known foreign force and those that peers report. */
+    /** Returns the most recent foreign force, considering both the one already known and those that peers report. */
     static Optional<ForeignForce> findLatest(Optional<ForeignForce> known, World world) {
         Stream<ForeignForce> reported = world.peers().all().stream()
                 .map(KnownPeers.Peer::report)
@@ -37,8 +37,8 @@ final class ForeignForceDetector {
     }
 
     /**
-     * Returns the force on this node that the poll reveals. Only a force removes managers from Raft without
-     * demoting them, or while there is no leader.
+     * Returns the foreign force on this node, if the poll reveals one. Only a forced recovery removes managers from
+     * Raft without demoting them, or while there is no leader.
      *
      * @param previousWait how long the leader had been missing before this poll
      */
@@ -53,12 +53,13 @@ final class ForeignForceDetector {
                 .flatMap(manager -> snapshot.node(manager.id()).stream())
                 .toList();
         boolean firstPollWithLeader = poll.unchangedSince().equals(poll.receivedAt());
-        // A force leaves the other nodes with the manager role but outside Raft. A node that was demoted and promoted
-        // again briefly looks the same, but that node is ready and the leader was there throughout.
+        // A forced recovery leaves the other nodes with the manager role but outside Raft. A node that was demoted and
+        // promoted again briefly looks the same, but that node is ready and the leader was there throughout.
         boolean removedWithoutDemotion = otherNodes.stream()
                 .anyMatch(node -> node.isManagerByRole() && (firstPollWithLeader || !node.isReady()));
-        // A script may force and then demote or remove the other nodes, all between two polls. The only trace is that
-        // the leader is back although none of those nodes is. A short wait is only the election after a demotion.
+        // A script may force a new cluster and then demote or remove the other nodes, all between two polls. The only
+        // trace is that the leader is back although none of those nodes is. A short time without a leader does not
+        // count, because an ordinary demotion can cause an election.
         boolean removedWithoutLeader = previousWait.leaderLost()
                 && previousWait.since().hasReachedAge(LeaderWait.MAX_DETECTION_SKEW, poll.receivedAt())
                 && otherNodes.stream().noneMatch(SwarmNode::isReady);
@@ -67,9 +68,10 @@ final class ForeignForceDetector {
                 .filter(_ -> removedWithoutDemotion || removedWithoutLeader);
     }
 
-    /** Returns whether this agent may have sent the force that a poll has revealed. */
+    /** Returns whether this agent may itself have run the forced recovery that a poll has revealed. */
     static boolean mayBeOwnForce(long previousEpoch, World world) {
-        // The epoch counts forces. The journal has the new epoch at once, the Raft state only after a poll.
+        // The epoch counts forced recoveries. The journal has the new epoch at once, but the Raft state has it only
+        // after the next poll.
         boolean ownForceNotYetObserved = world.history().forcedEpoch(world.nodeId()) > previousEpoch;
         return ownForceNotYetObserved
                 || world.history().entries().stream()

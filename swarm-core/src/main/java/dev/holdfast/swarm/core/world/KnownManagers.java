@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /**
  * The managers and cluster settings from the last poll that showed a leader. They are kept in the
- * {@link PersistentState} because Docker reports little of them once the leader is lost, which is when healing needs
+ * {@link PersistentState} because Docker reports little of them once the leader is lost, which is when a recovery needs
  * them.
  *
  * @param nodeId this node's id at that time; the other components are valid only while the node has this id

@@ -54,7 +54,7 @@ public record KnownPeers(
      * @param report the peer's latest report
      * @param reportedAt when that report arrived
      * @param shutDownAt when the peer announced its shutdown, unless it has reported again since
-     * @param handedOverAt when an operator last handed the peer's virtual address over to another host
+     * @param handedOverAt when an operator last handed the peer's VIP over to another host
      * @param dockerDownSince since when the peer has reported its Docker daemon as down
      */
     public record Peer(

@@ -13,12 +13,13 @@ import java.util.Set;
 /**
  * Tracks which of this node's overlay load balancers are no longer known to the other nodes.
  *
- * <p>Docker announces a load balancer over gossip only when it creates the load balancer, and a force restarts gossip
- * under a new node name. Tasks on other nodes then cannot reply to the load balancer, so connections through it hang.
- * Only a restart of Docker recreates the ingress load balancer (moby 20.10 to 29.7, {@code addDriverInfoToCluster}).
+ * <p>Docker announces a load balancer over gossip only when it creates the load balancer, and a forced recovery
+ * restarts gossip under a new node name. Tasks on other nodes then cannot reply to the load balancer, so connections
+ * through it hang. Only a restart of Docker recreates the ingress load balancer ({@code addDriverInfoToCluster} in
+ * Moby, versions 20.10 to 29.7).
  *
  * <p>A load balancer becomes stale when the gossip name differs from the one recorded for it, or when it predates this
- * agent's own force. It stays stale until Docker recreates it under a new endpoint id.
+ * agent's own forced recovery. It stays stale until Docker recreates it under a new endpoint id.
  *
  * @param gossipNames by endpoint id, this node's gossip name at the time when the load balancer was first observed
  * @param staleEndpointIds the endpoint ids of the load balancers that were announced before gossip restarted
@@ -62,7 +63,10 @@ public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> st
         return new LoadBalancerGossip(names, staleIds);
     }
 
-    /** Returns whether the gossip has restarted, if a load balancer from before the operation can tell. */
+    /**
+     * Returns whether the gossip has restarted since the given operation. Returns empty if no load balancer is old
+     * enough to tell.
+     */
     Optional<Boolean> hasRestarted(Overlay overlay, ActionHistory.Entry since) {
         return overlay.balancers().stream()
                 .filter(balancer ->
@@ -77,7 +81,9 @@ public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> st
                 .map(known -> !balancer.gossipNames().contains(known));
     }
 
-    /** Returns this agent's force if it came after the load balancer's creation, and no restart has followed. */
+    /**
+     * Returns this agent's forced recovery if it came after the load balancer's creation, and no restart has followed.
+     */
     private static Optional<ActionHistory.Entry> findForceAfter(LoadBalancer balancer, World world) {
         ActionHistory history = world.history();
         return history.lastExecuted(Action.FORCE)

@@ -21,19 +21,19 @@ import java.util.stream.Stream;
 /**
  * Tracks the managers that this node's quorum has lost, in order to detect that one of them forced a new cluster.
  *
- * <p>A lost manager may still be running behind a network partition, and may run a force. When it reconnects, Docker
- * silently evicts the other managers from Raft and replaces their state with its own. Their state is then
- * <em>superseded</em>: all changes that they made in the meantime are dropped. This record is part of the {@link
- * PersistentState}.
+ * <p>A lost manager may still be running behind a network partition, and may force a new cluster there. When it
+ * reconnects, Docker silently evicts the other managers from Raft and replaces their state with its own. Their state is
+ * then <em>superseded</em>: all changes that they made in the meantime are dropped. This record is part of the
+ * {@link PersistentState}.
  *
  * <p>The record goes through these steps:
  *
  * <ol>
- *   <li>The leader lists a manager as unreachable, which adds it to {@code lost}. From then on, {@link
- *       #droppedChangesQuery} archives changes to the Swarm, and {@code hadLeaderUntil} advances.
+ *   <li>The leader lists a manager as unreachable, which adds it to {@code lost}. From then on,
+ *       {@link #droppedChangesQuery} archives changes to the Swarm, and {@code hadLeaderUntil} advances.
  *   <li>Usually the manager just returns, and leaves {@code lost} after {@link #RETURN_GRACE}.
- *   <li>If it has forced, its agent reports that, or this node is {@code evicted}. Once this node has a leader again,
- *       {@code lost} is cleared and {@code superseded} holds a notice for the operator.
+ *   <li>If it has forced a new cluster, its agent reports that, or this node is {@code evicted}. Once this node has a
+ *       leader again, {@code lost} is cleared and {@code superseded} holds a notice for the operator.
  *   <li>The query fills the notice with the dropped changes. The notice ends when the operator has redeployed or
  *       dismissed them.
  * </ol>
@@ -43,8 +43,9 @@ import java.util.stream.Stream;
  * @param hadLeaderUntil an upper estimate of how long this quorum kept its leader after the loss
  * @param evicted whether this node has turned into a worker while a manager was lost
  * @param evictedWithLeader whether it had a leader right before that
- * @param forceNoticedAt when the latest force was detected; identifies the set of changes that this force dropped
- * @param superseded the force that superseded this node's state, until all dropped changes are redeployed or dismissed
+ * @param forceNoticedAt when the latest forced recovery was detected; identifies the set of changes that it dropped
+ * @param superseded the forced recovery that superseded this node's state, until all dropped changes are redeployed or
+ *     dismissed
  */
 public record LostManagers(
         Optional<String> clusterId,
@@ -57,14 +58,21 @@ public record LostManagers(
     static final LostManagers INITIAL = new LostManagers(
             Optional.empty(), List.of(), Instant.EPOCH, false, false, Optional.empty(), Optional.empty());
 
-    /** How long a manager must be healthy again to count as returned. By then its agent has reported any force. */
+    /**
+     * How long a manager must be healthy again to count as returned. By then its agent has reported any forced
+     * recovery.
+     */
     private static final Duration RETURN_GRACE = Duration.ofSeconds(30);
     /**
-     * The least time by which {@code hadLeaderUntil} is set ahead. It is shorter than the wait before a force, so that
-     * a quorum that failed soon after the loss is not taken to have been alive at the force.
+     * The minimum time by which {@code hadLeaderUntil} is set into the future. It is shorter than the wait before a
+     * forced recovery, so that a quorum that failed soon after the loss is not assumed to have still been working when
+     * the lost manager forced a new cluster.
      */
     private static final Duration MIN_LEADER_ESTIMATE_STEP = Duration.ofSeconds(20);
-    /** In measurements, the last manager was evicted 27 s after the forced manager reconnected. */
+    /**
+     * If this node had a leader within this time before its eviction, its quorum counts as having worked until then. In
+     * measurements, the last manager was evicted 27 s after the manager that had forced a new cluster reconnected.
+     */
     private static final Duration EVICTION_WINDOW = Duration.ofSeconds(45);
 
     private static final Duration ACTIVE_POLL_INTERVAL = Duration.ofSeconds(30);
@@ -76,14 +84,15 @@ public record LostManagers(
     /**
      * A lost manager.
      *
-     * @param epoch the highest epoch (the count of forces in the cluster's history) known at the time of the loss
+     * @param epoch the highest epoch (the count of forced recoveries in the cluster's history) known at the time of the
+     *     loss
      */
     public record LostManager(String id, String host, Instant since, long epoch) {}
 
-    /** A force by a lost manager that has superseded this node's state. */
+    /** A forced recovery by a lost manager that has superseded this node's state. */
     private record DetectedForce(LostManager manager, Instant at) {}
 
-    /** A peer's own latest force, which may or may not affect this node. */
+    /** A peer's own latest forced recovery, which may or may not affect this node. */
     private record ReportedForce(AgentReport report, long secondsAgo) {}
 
     /** Requests the query that archives spec changes and finds the dropped ones, if this cluster needs it. */
@@ -104,7 +113,7 @@ public record LostManagers(
                 clusterId, lost.stream().map(LostManager::id).toList(), forceNoticedAt, superseded.isPresent());
     }
 
-    /** Returns the information about past forces that this agent reports to its peers. */
+    /** Returns the information about past forced recoveries that this agent reports to its peers. */
     public ForceReport forceReport(World world, boolean recovering) {
         return new ForceReport(
                 timeSinceOwnForce(world).map(age -> Math.clamp(age.toSeconds(), 0, Integer.MAX_VALUE)),
@@ -112,7 +121,10 @@ public record LostManagers(
                 superseded);
     }
 
-    /** Returns the time since the latest force that is known to have happened on this node, whether the agent or an operator ran it. */
+    /**
+     * Returns the time since the latest forced recovery that is known to have happened on this node, whether the agent
+     * or an operator ran it.
+     */
     private static Optional<Duration> timeSinceOwnForce(World world) {
         Stream<Duration> byAgent = world.history().executed(Action.FORCE).stream()
                 .filter(ActionHistory.Entry::succeeded)
@@ -185,13 +197,16 @@ public record LostManagers(
             }
         }
         List<LostManager> stillLost = findLostManagers(snapshot, world);
-        // Once a lost manager is back, the current leader may stem from its force, and proves nothing about the old
-        // quorum.
+        // Once a lost manager is back, the current leader may stem from its forced recovery, and proves nothing about
+        // the old quorum.
         Instant leaderUntil = returned.isEmpty() ? estimateLeaderUntil(stillLost, now) : hadLeaderUntil;
         return new LostManagers(Optional.of(cluster), stillLost, leaderUntil, false, false, forceNoticedAt, superseded);
     }
 
-    /** Creates the notice, which records whether this node's quorum still had a leader at the time of the force. */
+    /**
+     * Creates the notice, which records whether this node's quorum still had a leader at the time of the forced
+     * recovery.
+     */
     private LostManagers supersededBy(DetectedForce force, String cluster, Instant now) {
         boolean hadLeaderAtThisForce = evictedWithLeader || force.at().isBefore(hadLeaderUntil);
         boolean hadLeaderAtEarlierForce =
@@ -204,7 +219,8 @@ public record LostManagers(
 
     private List<LostManager> findLostManagers(SwarmSnapshot snapshot, World world) {
         List<LostManager> result = new ArrayList<>();
-        // A manager that was demoted while lost stays on the list: it is unaware of that, and can still force.
+        // A manager that was demoted while it was lost stays on the list, because it is unaware of the demotion and can
+        // still force a new cluster.
         for (LostManager manager : lost) {
             Optional<SwarmNode> node = snapshot.node(manager.id());
             if (node.isPresent() && !isStablyHealthy(node.get(), world)) {
@@ -234,7 +250,10 @@ public record LostManagers(
         return now.plus(MIN_LEADER_ESTIMATE_STEP).plus(tenthOfOutage);
     }
 
-    /** Checks both the timer and the node, because the timers do not include the current poll yet. */
+    /**
+     * Returns whether the node has been healthy for {@link #RETURN_GRACE}. This checks both the timer and the node,
+     * because the timers do not include the current poll yet.
+     */
     private static boolean isStablyHealthy(SwarmNode node, World world) {
         NodeTimers.NodeTimer previous =
                 world.transientState().nodeTimers().nodes().get(node.id());
@@ -250,13 +269,13 @@ public record LostManagers(
     }
 
     /**
-     * Returns the latest force that a peer reports, if one of the returned managers ran it while it was lost. The
-     * epoch reveals such a force even if this agent started, and so noticed the loss, only afterwards.
+     * Returns the latest forced recovery that a peer reports, if one of the returned managers ran it while it was lost.
+     * The epoch reveals such a forced recovery even if this agent started, and so noticed the loss, only afterwards.
      */
     private static Optional<DetectedForce> findReportedForce(
             List<LostManager> returned, SwarmSnapshot snapshot, World world) {
         Optional<ReportedForce> latest = findLatestPeerForce(world);
-        // This node has the forced state only if it follows the same leader as the manager that forced.
+        // This node has adopted the forced state only if it follows the same leader as the manager that forced it.
         if (latest.isEmpty() || !hasSameLeader(latest.get().report(), snapshot)) {
             return Optional.empty();
         }
@@ -272,7 +291,7 @@ public record LostManagers(
         return Optional.empty();
     }
 
-    /** Returns the latest force that a peer reports, unless this node has forced since. */
+    /** Returns the latest forced recovery that a peer reports, unless this node has run a later one. */
     private static Optional<ReportedForce> findLatestPeerForce(World world) {
         Optional<Duration> ownForceAge = timeSinceOwnForce(world);
         List<ReportedForce> forces = new ArrayList<>();
@@ -287,8 +306,9 @@ public record LostManagers(
     }
 
     /**
-     * Detects a force without a peer's report: this node was evicted from Raft, and now a lost manager is the leader
-     * or the epoch has increased. Of several lost managers, the leader is assumed to have forced.
+     * Detects a forced recovery without a peer's report: this node was evicted from Raft, and now a lost manager is the
+     * leader or the epoch has increased. Of several lost managers, the leader is assumed to be the one that forced the
+     * new cluster.
      */
     private Optional<DetectedForce> inferForce(SwarmSnapshot snapshot, World world) {
         if (!evicted) {
@@ -301,7 +321,8 @@ public record LostManagers(
         Optional<LostManager> lostInEarlierEpoch =
                 lost.stream().filter(manager -> manager.epoch() < currentEpoch).findFirst();
         Optional<LostManager> forcer = lostLeader.isPresent() ? lostLeader : lostInEarlierEpoch;
-        // The time of the force is unknown, so only the eviction can tell that this quorum outlived it.
+        // The time of the forced recovery is unknown. Instant.MAX leaves it to evictedWithLeader to decide whether this
+        // node's quorum was still working at that time.
         return forcer.map(manager -> new DetectedForce(manager, Instant.MAX));
     }
 

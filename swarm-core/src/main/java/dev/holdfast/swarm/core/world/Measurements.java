@@ -19,18 +19,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The measurements of the clients' path, from which both the holder of an address and the findings follow.
+ * The results of probing the paths that client traffic takes. Both the placement of the VIPs and the findings are
+ * derived from them, so the two cannot contradict each other.
  *
  * <ul>
- *   <li>The ports by which the hosts are compared are probed every second, by two peers of each host. The host itself
- *       looks for Docker's placeholder socket. The agents share these results.
+ *   <li>The published ports by which the hosts are compared are probed every second, by two peers of each host. The
+ *       host itself checks whether connections end at the placeholder socket with which Docker reserves an ingress
+ *       port, which would mean that Docker's firewall rules are missing. The agents share these results.
  *   <li>Each manager probes the other published ports less often.
- *   <li>Each two agents exchange overlay packets, and share the result.
+ *   <li>Each pair of agents exchanges test packets over the overlay network's UDP port, and shares the result.
  * </ul>
  *
  * @param ports the latest outcome of each probed port
- * @param failures the ports that have failed lately
- * @param at the time of the round that made this value
+ * @param failures the ports that have failed recently
+ * @param at the time of the reconciliation round that computed this value
  */
 public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortFailures> failures, Timestamp at) {
 
@@ -82,8 +84,8 @@ public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortF
     }
 
     /**
-     * Returns the state of the overlay between a host and each other one that it has tested, by agent name. A result
-     * counts once both hosts have it, so that a moment of packet loss has no effect.
+     * Returns the state of the overlay between a host and each peer that it has tested, by agent name. A result counts
+     * only once both hosts agree on it, so that a moment of packet loss has no effect.
      */
     public static SortedMap<String, OverlayOutcome> overlayLinks(String host, Map<String, AddressReport> reports) {
         SortedMap<String, OverlayOutcome> links = new TreeMap<>();

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Evidence that the Swarm has moved on while this manager had no leader. A force on this node would revive outdated
- * Raft state, so the agent first waits for the manager with the newer state to return.
+ * Evidence that the Swarm has moved on while this manager had no leader. A forced recovery on this node would revive
+ * outdated Raft state, so the agent first waits for the manager with the newer state to return.
  *
  * @param agent the agent whose report is the evidence
  */
@@ -18,7 +18,7 @@ public record NewerStateEvidence(String agent, Kind kind) {
 
     /** What the agent's report shows. */
     public enum Kind {
-        /** The agent's Raft state stems from a force that this node has missed. */
+        /** The agent's Raft state stems from a forced recovery that this node has missed. */
         LATER_FORCE,
         /** The agent's manager has discarded its Raft state, so it must have met a leader that this node has not. */
         STATE_DISCARDED
@@ -37,7 +37,7 @@ public record NewerStateEvidence(String agent, Kind kind) {
     }
 
     private static Optional<NewerStateEvidence> findLaterForce(World world) {
-        // The epoch counts the forces in the history of a Raft state.
+        // The epoch counts the forced recoveries in the history of a Raft state.
         long ownEpoch = world.stateVersion().epoch();
         return world.peers().all().stream()
                 .filter(peer -> peer.report().stateVersion().epoch() > ownEpoch

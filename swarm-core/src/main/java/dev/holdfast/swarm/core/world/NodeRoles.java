@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The last known role of each Swarm node, including nodes that are no longer listed. The roles distinguish a
- * manager that an operator demoted on purpose from one that was lost when a new cluster was forced; only the
- * latter may rejoin as a manager. Part of the {@link PersistentState}.
+ * The last known role of each Swarm node, including nodes that are no longer listed. The roles distinguish a manager
+ * that an operator demoted on purpose from one that was lost when a new cluster was forced; only the latter may rejoin
+ * as a manager. Part of the {@link PersistentState}.
  *
  * @param ownNode the last known identity and role of the local node; empty if this host has never had a node id
  * @param byNodeId the roles by node id, oldest entry first
@@ -51,8 +51,9 @@ public record NodeRoles(Optional<OwnNode> ownNode, Map<String, ListedRole> byNod
             while (next.size() > MAX_NODES) {
                 next.pollFirstEntry();
             }
-            // A manager can join again and drop out before its new role is saved. So the host keeps its role, and its
-            // join tokens, until a leader lists the new node. Readmission grants only the role in the leader's list.
+            // A manager can rejoin and drop out again before its new role is saved. The host therefore keeps its old
+            // role, and its join tokens, until a leader lists the new node. This is safe because a readmission only
+            // ever grants the role that the leader lists.
             Optional<OwnNode> previous = ownNode;
             if (hasRejoinedSameSwarm(snapshot, world)) {
                 previous =
@@ -69,7 +70,10 @@ public record NodeRoles(Optional<OwnNode> ownNode, Map<String, ListedRole> byNod
         return demoted ? new NodeRoles(ownNode.map(OwnNode::asWorker), byNodeId) : this;
     }
 
-    /** Returns whether this manager has a new id among known managers, and has peers to ask for its new role. */
+    /**
+     * Returns whether this former manager has joined the same Swarm under a new node id, and has peers that it can ask
+     * for its new role. The Swarm is recognized by its managers.
+     */
     private boolean hasRejoinedSameSwarm(SwarmSnapshot snapshot, World world) {
         boolean hasNewId = snapshot.nodeId().isPresent() && !snapshot.nodeId().equals(ownNode.map(OwnNode::id));
         if (!hasNewId || !wasManager() || world.peers().channelDisabled()) {

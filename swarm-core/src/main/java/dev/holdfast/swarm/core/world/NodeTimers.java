@@ -86,7 +86,7 @@ public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, T
         return since(node, NodeTimer::stateSince);
     }
 
-    /** Returns since when the node has had both its state and its availability, whoever has set that. */
+    /** Returns since when both the node's state and its availability have been unchanged. */
     public Timestamp unchangedSince(SwarmNode node) {
         return Timestamp.later(stateSince(node), since(node, NodeTimer::availabilitySince));
     }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** An input event of the healing loop. Applying an observation is the only way to change the {@link World}. */
+/** An input event of the reconciliation loop. Applying an observation is the only way to change the {@link World}. */
 public sealed interface Observation {
 
     /** Returns this observation if it is the result of the given query. */
@@ -35,13 +35,13 @@ public sealed interface Observation {
     /** The configuration was reloaded. */
     record ConfigReloaded(SwarmConfig config) implements Observation {}
 
-    /** This host has become VRRP MASTER of its first address, or has lost its last address. */
+    /** This host has become VRRP MASTER of its first VIP, or has lost its last VIP. */
     record MastershipChanged(boolean master) implements Observation {}
 
     /** This host's VRRP routers or their states have changed. */
     record RoutersChanged(String agentName, List<AddressReport.Router> routers) implements Observation {}
 
-    /** A reconciliation round has assessed how well this host can serve its virtual addresses. */
+    /** A reconciliation round has assessed how well this host can serve its VIPs. */
     record AddressesAssessed(AddressTracking tracking) implements Observation {}
 
     /** Another agent has sent a request that a rule must decide on. */

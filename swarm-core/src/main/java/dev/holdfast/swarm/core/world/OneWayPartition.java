@@ -6,9 +6,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Records a one-way network partition: this host received VRRP adverts from routers that it could not reach. In
- * such a network, unreachable managers may well be running, so forcing a new cluster is unsafe. The record is
- * persisted because the other agents may have stopped advertising by the time this agent restarts.
+ * Records a one-way network partition: this host received VRRP advertisements from routers that it could not reach. In
+ * such a network, unreachable managers may well be running, so forcing a new cluster is unsafe. The record is persisted
+ * because the other agents may have stopped advertising by the time this agent restarts.
  *
  * @param routers the addresses of the unreachable routers
  * @param epochMinute when the partition was last observed, in minutes since 1970
@@ -21,7 +21,7 @@ public record OneWayPartition(List<InetAddress> routers, long epochMinute) {
     /**
      * The VRRP routers that did not respond to a probe.
      *
-     * @param advertising the unreachable routers that are currently sending adverts
+     * @param advertising the unreachable routers that are currently sending advertisements
      * @param remembered the unreachable routers among {@link #routersFromEarlierRun}
      */
     public record UnreachableRouters(List<InetAddress> advertising, List<InetAddress> remembered) {

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 /**
  * The phase of an operator's {@code holdfast heal now}, which asks this host to force a new Swarm cluster.
  *
- * <p>The command advances from {@code IDLE} over {@code GATHER_EVIDENCE} to {@code HEAL}. A reload of the
+ * <p>The command advances from {@code IDLE} through {@code GATHER_EVIDENCE} to {@code HEAL}. A reload of the
  * configuration cancels it in any phase.
  */
 public enum OperatorRequest {
@@ -14,7 +14,7 @@ public enum OperatorRequest {
     IDLE,
     /** The host probes the managers and witnesses, even if it is not the VRRP MASTER. */
     GATHER_EVIDENCE,
-    /** The host may force. This phase ends after one attempt, or when the configuration is reloaded. */
+    /** The host may force a new cluster. This phase ends after one attempt, or when the configuration is reloaded. */
     HEAL;
 
     OperatorRequest update(Observation observation) {
@@ -27,7 +27,10 @@ public enum OperatorRequest {
         };
     }
 
-    /** If a reload has reset the phase while the command gathered evidence, the command must not go on to heal. */
+    /**
+     * If a reload has reset the phase while the command gathered evidence, the command must not go on to force a new
+     * cluster.
+     */
     private boolean canAdvanceTo(OperatorRequest next) {
         return next != HEAL || this == GATHER_EVIDENCE;
     }

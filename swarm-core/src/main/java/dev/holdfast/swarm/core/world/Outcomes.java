@@ -12,9 +12,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Settles from Docker's state whether an operation has happened, if the agent stopped before it learned the result. The
- * answer replaces {@link Result#UNKNOWN} in the {@link ActionHistory}, where all rules read it. Without evidence the
- * result stays unknown. So does that of an operation which its rule can safely repeat, such as a pin.
+ * Determines from Docker's state whether an operation took effect, if the agent stopped before it learned the result.
+ * The answer replaces {@link Result#UNKNOWN} in the {@link ActionHistory}, where all rules read it.
+ *
+ * <p>The result stays unknown if there is no evidence either way. It is also left unknown for operations that can
+ * safely be repeated, such as adding a pin.
  */
 public final class Outcomes {
     /** Time for the daemon to stop. A restart command may return before the daemon has stopped. */
@@ -33,7 +35,7 @@ public final class Outcomes {
                 .isPresent();
     }
 
-    /** Returns the history with every result that the latest query results settle. */
+    /** Returns the history, corrected with every result that can be inferred from the latest query results. */
     static ActionHistory settle(World world) {
         ActionHistory history = world.history();
         for (ActionHistory.Entry entry : world.history().entries()) {
@@ -68,14 +70,18 @@ public final class Outcomes {
         };
     }
 
-    /** A force leaves this node as the only manager. Docker may finish one late, so that overrules any result. */
+    /**
+     * Infers the result of a forced recovery, which leaves this node as the only manager. Docker may complete it after
+     * the call has failed or timed out, so this evidence also overrides a recorded failure.
+     */
     private static Result ofForce(ActionHistory.Entry entry, Operation.Force force, World world) {
         boolean forcedAgain = world.history().after(entry).entries().stream()
                 .anyMatch(later -> later.action() == Action.FORCE && later.result() != Result.CANCELLED);
         if (forcedAgain || !force.nodeId().equals(world.nodeId())) {
             return entry.result();
         }
-        // Unlike a demotion, a force leaves the others their role.
+        // Demoting the other managers also leaves a single manager. After a forced recovery, however, they still have
+        // the manager role.
         boolean demoted =
                 world.nodes().stream().filter(SwarmNode::isManagerByRole).count() == 1;
         if (world.docker().isSoleManager() && (entry.result() == Result.UNKNOWN || !demoted)) {
@@ -84,8 +90,9 @@ public final class Outcomes {
         if (entry.result() != Result.UNKNOWN) {
             return entry.result();
         }
-        // The others may have rejoined by now. But a force also restarts the gossip, under a new name. So can the
-        // eviction by another host's force, after which that host leads.
+        // The other managers may have rejoined by now, but a forced recovery leaves another trace: the gossip restarts
+        // under a new name. That can also happen when another host's forced recovery evicts this node, so a new name
+        // counts only if this node is the leader.
         boolean leads = world.docker().snapshot().orElseThrow().selfIsLeader();
         return world.successfulResult(new Query.InspectOverlay())
                 .flatMap(overlay -> world.persistentState().loadBalancerGossip().hasRestarted(overlay, entry))
@@ -100,7 +107,7 @@ public final class Outcomes {
         if (runId.isEmpty() || restart.daemonRunId().isEmpty()) {
             return Result.UNKNOWN;
         }
-        // If the command ran at all, it began before this agent started.
+        // If the restart command ran at all, it did so before this agent started, so the timeout counts from then.
         Timestamp askedAt = world.queryResults()
                 .get(new Query.InspectDaemon())
                 .orElseThrow()

@@ -21,25 +21,26 @@ import java.util.stream.Collectors;
 /**
  * Detects that this manager may be on the wrong side of a network partition.
  *
- * <p>A <em>witness</em> is a third party, such as the default gateway, that a manager must reach before it forces a
- * new cluster under the {@code guarded} policy. A manager that reaches the witnesses but no other manager does force,
- * and then each side of the partition has a leader. So a manager that has lost both the witnesses and another manager
- * must not trust its own leader. That other manager is called a <em>rival</em>.
+ * <p>A <em>witness</em> is a third party, such as the default gateway, that a manager must reach before it forces a new
+ * cluster under the {@code guarded} policy. A manager that reaches the witnesses but no other manager forces a new
+ * cluster, and then each side of the partition has a leader. So a manager that has lost both the witnesses and another
+ * manager must not trust its own leader. That other manager is called a <em>rival</em>.
  *
  * <p>The detector has these states:
  *
  * <ol>
  *   <li><b>Idle:</b> only the witnesses are probed, at a slow rate.
- *   <li><b>Witnesses failing:</b> no witness responds, so the other managers are probed too. After {@code
- *       witnessDeadline}, each manager whose probe fails becomes a rival, unless its policy rules out a force.
+ *   <li><b>Witnesses failing:</b> no witness responds, so the other managers are probed too. After
+ *       {@code witnessDeadline}, each manager whose probe fails becomes a rival, unless its policy rules out a forced
+ *       recovery.
  *   <li><b>Witness back, rivals left:</b> a rival whose port stays silent is presumed powered off, and is dropped.
  * </ol>
  *
  * <p>A rival is also dropped when this node's Swarm lists it as a working manager again, or no longer as a manager.
  *
  * @param clusterId the cluster in which this node is a manager, if any
- * @param provenWitnesses the configured witnesses, once one of them has responded. Witnesses that never respond allow
- *     no force
+ * @param provenWitnesses the configured witnesses, once one of them has responded. Witnesses that never respond cannot
+ *     have allowed a forced recovery
  * @param rivals the rivals, each with the time at which it is presumed powered off if its port stays silent
  * @param witnessDeadline the time from which the witnesses count as lost; absent while one of them responds
  */
@@ -53,9 +54,9 @@ public record PartitionDetector(
 
     private static final Duration IDLE_PROBE_INTERVAL = Duration.ofSeconds(6);
     private static final Duration ALERT_PROBE_INTERVAL = Duration.ofSeconds(1);
-    /** Long enough to ignore a few lost packets. A force and the start of its tasks take over a minute. */
+    /** Long enough to ignore a few lost packets. A rival needs over a minute to force a new cluster and start tasks. */
     private static final Duration WITNESS_TIMEOUT = Duration.ofSeconds(8);
-    /** Longer than a force keeps a manager's port closed, and long enough for one reply over a lossy link. */
+    /** Longer than a forced recovery keeps a manager's port closed, and long enough for one reply over a lossy link. */
     private static final Duration RIVAL_TIMEOUT = Duration.ofSeconds(30);
     /** Applies to a rival that has responded since the witness returned: a lossy link is likelier than a dead host. */
     private static final Duration RESPONSIVE_RIVAL_TIMEOUT = Duration.ofMinutes(2);
@@ -152,7 +153,10 @@ public record PartitionDetector(
         return new PartitionDetector(clusterId, provenWitnesses, rivals, Optional.empty());
     }
 
-    /** Drops rivals that are no longer managers: an operator has resolved the conflict by a force or a demotion. */
+    /**
+     * Drops rivals that are no longer managers: an operator has resolved the conflict by a forced recovery or a
+     * demotion.
+     */
     private PartitionDetector retainCurrentManagers(SwarmSnapshot snapshot) {
         Optional<String> currentClusterId = snapshot.cluster().map(ClusterFacts::id);
         boolean joinedOtherCluster = currentClusterId.isPresent() && !currentClusterId.equals(clusterId);
@@ -171,7 +175,7 @@ public record PartitionDetector(
             if (probe.isEmpty()) {
                 probesPending = true;
             } else if (probe.get().outcome() == Witness.Outcome.ANSWERED) {
-                // A force needs all witnesses, so reaching one of them rules out a force on the other side.
+                // A forced recovery requires all witnesses. If this side reaches one of them, the other side cannot.
                 return withWitnessResponding(world);
             }
         }
@@ -206,7 +210,7 @@ public record PartitionDetector(
             if (probeSucceeded && isListedAsWorking(manager, world)) {
                 next.remove(manager);
             } else if (rivals.containsKey(manager)) {
-                // While this host is cut off, a rival's silence proves nothing, so its timeout keeps moving ahead.
+                // While this host is isolated, a rival's silence proves nothing, so its timeout keeps moving ahead.
                 next.merge(manager, presumedOffAt, Timestamp::later);
             } else if (deadlinePassed && probeFailed && mayForce(manager, world)) {
                 next.put(manager, presumedOffAt);
@@ -247,14 +251,19 @@ public record PartitionDetector(
                 .toList();
     }
 
-    /** The detector stays enabled while there is a rival, because changing the policy does not undo its force. */
+    /**
+     * The detector stays enabled while there is a rival, because changing the policy does not undo its forced recovery.
+     */
     private boolean isEnabled(World world) {
         return hasRival()
                 || world.policy().forcesAutomatically()
                 || otherManagers(world).stream().anyMatch(manager -> mayForce(manager, world));
     }
 
-    /** Goes by the last report of the manager's agent. Without one, the manager is assumed to share this host's policy. */
+    /**
+     * Returns whether the manager's policy allows an automatic forced recovery, according to its agent's last report.
+     * Without a report, the manager is assumed to have the same policy as this host.
+     */
     private static boolean mayForce(Endpoint manager, World world) {
         return world.peers()
                 .agentAt(manager)

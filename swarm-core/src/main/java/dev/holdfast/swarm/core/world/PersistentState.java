@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The part of the {@link World} that survives a restart of the agent: facts that Docker forgets, or reports only
- * while the Swarm has a leader.
+ * The part of the {@link World} that survives a restart of the agent: facts that Docker forgets, or reports only while
+ * the Swarm has a leader.
  *
  * <p>The state is written to disk whenever it changes. It must therefore contain nothing that changes in an idle
  * cluster, no secrets, and no monotonic timestamps. Rules must remain safe if the file is lost.
@@ -19,8 +19,8 @@ import java.util.Optional;
  * @param dataFolder Docker's data root
  * @param knownManagers the managers that the last leader listed
  * @param raftState the identity and version of this node's Raft state
- * @param foreignForce the latest force that an operator or a script ran
- * @param oneWayPartition the VRRP routers that this host received adverts from but could not reach
+ * @param foreignForce the latest forced recovery that an operator or a script ran
+ * @param oneWayPartition the VRRP routers that this host received advertisements from but could not reach
  * @param taskMap which services ran on which nodes
  * @param nodeRoles the last known role of each node
  * @param loadBalancerGossip the overlay load balancers that other nodes no longer know

@@ -8,16 +8,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A run of failed probes of one published port on one host. It ends when the port has not failed for a while, or when
- * it answers after an outage.
+ * A series of failed probes of one published port on one host. The series ends when the port has not failed for a
+ * while, or when it responds again after an outage.
  *
- * @param outcome what the latest probe has met
- * @param first when the run began
+ * @param outcome the outcome of the latest probe
+ * @param first when the series began
  * @param last when the port last failed
- * @param failing the time for which the port has failed during this run
- * @param closedSince since when no connection has succeeded; empty if the latest probe got an answer
- * @param unaffected the agents whose probes have all succeeded during this run
- * @param wasOpen whether the probe before this run succeeded
+ * @param failing the total time for which the port has failed during this series
+ * @param closedSince since when no connection has succeeded; empty if the latest probe got a response
+ * @param unaffected the agents whose probes have all succeeded during this series
+ * @param wasOpen whether the last probe before this series succeeded
  */
 public record PortFailures(
         PortOutcome outcome,
@@ -28,12 +28,15 @@ public record PortFailures(
         Set<String> unaffected,
         boolean wasOpen) {
 
-    /** A port is down after this long without an answer. Swarm notices a lost task or node in less time. */
+    /** A port is down after this long without a response. Swarm notices a lost task or node in less time. */
     public static final Duration DOWN_AFTER = Duration.ofSeconds(20);
 
     private static final Duration LOSSY_AFTER = Duration.ofMinutes(1);
 
-    /** Failures matter if they take one part of the time in this many. Wi-Fi loses a packet now and then. */
+    /**
+     * Failures count as frequent if they make up at least one fifth of the time. Occasional packet loss, for example on
+     * Wi-Fi, is tolerated.
+     */
     private static final int TOLERATED_ONE_IN = 5;
 
     static PortFailures begin(PortOutcome outcome, Set<String> succeeded, boolean wasOpen, Timestamp now) {
@@ -64,12 +67,15 @@ public record PortFailures(
                 .isPresent();
     }
 
-    /** Returns whether the port has failed for a good part of the run so far, and not only for one bad prober. */
+    /**
+     * Returns whether the port has failed for a significant fraction of the series so far. Failures that only some of
+     * the probing agents see do not count.
+     */
     public boolean isFrequent(Timestamp now) {
         return unaffected.isEmpty() && failing.multipliedBy(TOLERATED_ONE_IN).compareTo(now.since(first)) >= 0;
     }
 
-    /** Returns whether the port has failed a good part of its connections for a minute. */
+    /** Returns whether the port has failed frequently for at least a minute. */
     public boolean isLossy() {
         return first.hasReachedAge(LOSSY_AFTER, last) && isFrequent(last);
     }

@@ -18,17 +18,16 @@ import java.util.Set;
  * The results of probing the other managers since the leader was lost. The conditions for forcing a new cluster use it
  * to distinguish managers that are really down from managers that are flapping or hidden by the network.
  *
- * <p>A <em>detour</em> is a route to a manager that does not use the Swarm's network interface.
- * While the Swarm has a leader, probes only record which detours work. Once the leader is lost or its loss is
- * suspected, each probe updates the manager's history. That history is discarded when the leader is back or the
- * probing stops.
+ * <p>A <em>detour</em> is a route to a manager that does not use the Swarm's network interface. While the Swarm has a
+ * leader, probes only record which detours work. Once the leader is lost or its loss is suspected, each probe updates
+ * the manager's history. That history is discarded when the leader is back or the probing stops.
  *
  * @param managers the history of each manager that is being probed
  * @param provenDetours the detours that worked while the Swarm had a leader
- * @param oneWayPartitionAt when a {@link OneWayPartition} was last detected: VRRP adverts came from a router that
- *     this host cannot reach
- * @param partitionFoundByThisRun whether such adverts have arrived since the agent started, as opposed to the router
- *     being remembered from an earlier run
+ * @param oneWayPartitionAt when a {@link OneWayPartition} was last detected: VRRP advertisements came from a router
+ *     that this host cannot reach
+ * @param partitionFoundByThisRun whether such advertisements have arrived since the agent started, as opposed to the
+ *     router being remembered from an earlier run
  */
 public record ProbeHistory(
         Map<Endpoint, ManagerHistory> managers,
@@ -37,7 +36,7 @@ public record ProbeHistory(
         boolean partitionFoundByThisRun) {
     static final ProbeHistory EMPTY = new ProbeHistory(Map.of(), Set.of(), Optional.empty(), false);
 
-    /** Longer than the gap from a lost packet, shorter than any real outage. */
+    /** The shortest gap that counts as an outage. It is longer than the gap that a lost packet causes. */
     static final Duration MIN_OUTAGE = Duration.ofSeconds(5);
 
     /** The route to a manager. Interface and source address are absent if the kernel has no route. */

@@ -128,7 +128,7 @@ public sealed interface Query<T> {
     /** Lists the services and their tasks. Requires a leader. */
     record ListServices() implements Query<ApiReply<Workload>> {}
 
-    // Evidence for or against a force.
+    // Evidence for or against a forced recovery.
 
     /** Reads facts about the local node from the disk and the kernel. */
     record GetLocalFacts() implements Query<LocalFacts> {}
@@ -142,10 +142,10 @@ public sealed interface Query<T> {
     /** Checks whether a {@link Witness} responds on the Swarm's network. */
     record ProbeWitness(Witness witness) implements Query<Witness.ProbeResult> {}
 
-    /** Finds the VRRP routers whose adverts arrive here, but which this host cannot reach. */
+    /** Finds the VRRP routers whose advertisements arrive here, but which this host cannot reach. */
     record FindUnreachableRouters() implements Query<OneWayPartition.UnreachableRouters> {}
 
-    // Recovery after a force.
+    // Recovery after a forced recovery.
 
     /** Checks whether Docker listens on the gossip port. */
     record CheckGossipPort() implements Query<Boolean> {}
@@ -153,7 +153,10 @@ public sealed interface Query<T> {
     /** Reads this node's overlay load balancers and gossip peers. Requires a leader. */
     record InspectOverlay() implements Query<ApiReply<Overlay>> {}
 
-    /** Finds the containers outside of services that have dropped off an overlay network, and tasks that count as such. */
+    /**
+     * Finds the standalone containers that have dropped off an overlay network, and the service tasks that Docker no
+     * longer associates with their service's DNS name.
+     */
     record CheckStandaloneContainers() implements Query<List<CheckResult>> {}
 
     /** Lists the containers that belong to no service, including stopped ones. */
@@ -186,16 +189,17 @@ public sealed interface Query<T> {
     // Manager membership and rejoining.
 
     /**
-     * Checks whether this host can connect to a manager. Unlike {@link ProbeManager}, this is no evidence for a force.
+     * Checks whether this host can connect to a manager. Unlike {@link ProbeManager}, this is not used as evidence for
+     * a forced recovery.
      */
     record ProbeManagerDirectly(Endpoint manager) implements Query<ProbeOutcome> {}
 
     /**
-     * Finds the spec changes that a force on another manager has dropped. As a side effect, the sensor archives the
-     * changes that a future force could drop. Requires a leader.
+     * Finds the spec changes that a forced recovery on another manager has dropped. As a side effect, the sensor
+     * archives the changes that a future forced recovery could drop. Requires a leader.
      *
      * @param lostManagerIds the node ids of the managers that are currently lost
-     * @param forceNoticedAt when the latest force was detected, which identifies that force
+     * @param forceNoticedAt when the latest forced recovery was detected, which identifies that forced recovery
      * @param unresolved false once the dropped changes have been redeployed or dismissed
      */
     record FindDroppedChanges(
@@ -240,26 +244,30 @@ public sealed interface Query<T> {
     record ListUpToDateTasks(String nodeId) implements Query<ApiReply<Set<String>>> {}
 
     /**
-     * Finds the services of which a task on this host has started beside its predecessor, on the same local data. The
-     * result has a time at which both containers were running.
+     * Finds the services that had two containers running at once on the same local data on this host, because a new
+     * task started before the old one had stopped. Each is mapped to a time at which both were running.
      */
     record FindSharedVolumes() implements Query<Map<SharedVolume, Instant>> {
-        /** How long an overlap is reported after it has ended. Nothing shows whether the data has been checked since. */
+        /**
+         * How long an overlap is reported after it has ended. A fixed time is used because Holdfast cannot tell whether
+         * an operator has checked the data.
+         */
         public static final Duration RETENTION = Duration.ofHours(1);
     }
 
-    // Virtual addresses of services.
+    // Service VIPs.
 
-    /** Lists the containers on this host that claim a virtual address. Works without a Swarm. */
+    /** Lists the containers on this host that claim a VIP. Works without a Swarm. */
     record ListClaimants() implements Query<ApiReply<List<Claimant>>> {}
 
-    // The clients' path; see Measurements.
+    // The paths that client traffic takes. See Measurements.
 
     /**
      * Probes the TCP ports by which the hosts are compared.
      *
      * @param hosts the other hosts to connect to
-     * @param own this host's addresses, where only ports that end at Docker's placeholder socket have a result
+     * @param own this host's own addresses. For these, a port has a result only if connections to it end at the
+     *     placeholder socket with which Docker reserves the port
      * @param meshPorts the ports that are known to be in the ingress mesh
      */
     record ProbePublishedPorts(List<Target> hosts, List<Target> own, List<Integer> meshPorts)

@@ -13,18 +13,18 @@ import java.util.Optional;
 
 /**
  * Identifies the Raft state on this node's disk and records how recent it is. Agents compare their state versions so
- * that only the manager with the newest state runs a force.
+ * that only the manager with the newest state runs a forced recovery.
  *
- * <p>The version's <em>epoch</em> counts the forces in the history of the state. It advances in two cases only:
- * this node is the leader after a force here, or this node is a Raft member whose leader's agent reported that
- * epoch before the poll. This is deliberately conservative: an epoch that is too low only blocks a later force,
- * whereas one that is too high could let both sides of a partition force.
+ * <p>The version's <em>epoch</em> counts the forced recoveries in the history of the state. It advances in two cases
+ * only: this node is the leader after a forced recovery here, or this node is a Raft member whose leader's agent
+ * reported that epoch before the poll. This is deliberately conservative: an epoch that is too low only blocks a later
+ * forced recovery, whereas an epoch that is too high could let both sides of a partition force a new cluster.
  *
  * @param nodeId the node that has the state, or had it last
  * @param clusterId the cluster that the state belongs to; empty, like the node id, until Docker has reported it
  * @param version the epoch, and the Raft index as Docker's API shows it
- * @param lastLogIndex the last index in the Raft log on disk when this node last had a leader; 0 until the log is
- *     first read
+ * @param lastLogIndex the last index in the Raft log on disk when this node last had a leader; 0 until the log is first
+ *     read
  */
 public record RaftState(Optional<String> nodeId, Optional<String> clusterId, StateVersion version, long lastLogIndex) {
     static final RaftState INITIAL = new RaftState(Optional.empty(), Optional.empty(), StateVersion.INITIAL, 0);
@@ -49,7 +49,10 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
         return logReadable && missing > MAX_ENTRIES_IN_FLIGHT ? missing : 0;
     }
 
-    /** Returns the state after a poll, which may have revealed that an operator or a script has forced this node. */
+    /**
+     * Returns the state after a poll. {@code forcedByOthers} is true if the poll has revealed that an operator or a
+     * script has forced a new cluster on this node.
+     */
     RaftState update(Timed<DockerState.PollResult> poll, boolean forcedByOthers, World world) {
         SwarmSnapshot snapshot = poll.value().snapshot();
         return switch (snapshot.state()) {
@@ -71,13 +74,14 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
         boolean sameIdentity = snapshot.nodeId().equals(nodeId) && (clusterId.isEmpty() || cluster.equals(clusterId));
         RaftState previous = sameIdentity ? this : INITIAL;
         Optional<Long> indexOnDisk = findIndexOnDisk(poll, world);
-        // Only a justified force counts, or one on an isolated manager would make its old state outrank the real Swarm.
+        // An operator's forced recovery advances the epoch only if it was justified. Otherwise, forcing an isolated
+        // manager would make its outdated state outrank that of the real Swarm.
         long ownEpoch = forcedByOthers && wasJustified(snapshot, world)
                 ? Math.min(version.epoch() + 1, StateVersion.MAX_EPOCH)
                 : world.history().forcedEpoch(world.nodeId());
         long observedEpoch = snapshot.selfIsLeader() ? ownEpoch : epochOfLeader(poll, cluster, world.peers());
         long epoch = Math.max(previous.version.epoch(), observedEpoch);
-        // A force may continue from older state, so the index of the previous epoch does not carry over.
+        // A forced recovery may continue from older state, so the index of the previous epoch does not carry over.
         long rememberedIndex = epoch > previous.version.epoch() ? 0 : previous.version.index();
         if (indexOnDisk.isPresent() && world.docker().isSoleManager()) {
             // If a sole manager was restored from a backup, the remembered index is too high. Managers that join
@@ -102,8 +106,8 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
     }
 
     /**
-     * Returns whether the agent might have run an operator's force itself: the leader was lost, this host was not
-     * isolated, and no newer state is known. Otherwise the real Swarm may still be running elsewhere.
+     * Returns whether the agent itself could have run the operator's forced recovery: the leader was lost, this host
+     * was not isolated, and no newer state is known. Otherwise the real Swarm may still be running elsewhere.
      */
     private boolean wasJustified(SwarmSnapshot snapshot, World world) {
         LeaderWait leaderWait = world.transientState().leaderWait();
@@ -126,7 +130,7 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
             return 0;
         }
         Optional<KnownPeers.Peer> leaderAgent = peers.findByManager(leader.get());
-        // A report from after the poll might include a later force, whose state this node has not received.
+        // A report from after the poll might include a later forced recovery, whose state this node has not received.
         if (leaderAgent.isEmpty()
                 || poll.requestedAt().isBefore(leaderAgent.get().reportedAt())) {
             return 0;

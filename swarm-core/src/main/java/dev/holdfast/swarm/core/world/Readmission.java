@@ -71,8 +71,8 @@ public final class Readmission {
      * Returns whether the host's former node must leave Raft before the host joins again. The Swarm must keep its
      * quorum even if the new manager fails right after joining.
      *
-     * <p>For example, with two of three managers reachable, a join makes four members. If the new one fails, two votes
-     * are no majority. Demoting the former node first keeps the group at three.
+     * <p>For example, with two of three managers reachable, a join makes four members. If the new one fails, the two
+     * remaining votes are not a majority. Demoting the former node first keeps the group at three.
      */
     public static boolean mustDemoteFirst(World world, String nodeId) {
         boolean stillInRaft = world.node(nodeId).flatMap(SwarmNode::manager).isPresent();

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Records, while the Swarm has no leader, when each node was last reachable and each service was last reported
- * running. This debounces the probes: one lost packet must not make a service appear down and so trigger a heal.
+ * Records, while the Swarm has no leader, when each node was last reachable and each service was last reported running.
+ * This debounces the probes: one lost packet must not make a service appear down and so trigger a recovery.
  *
  * @param lastSeen the time of the latest sign of life, by node id or service id
  */

@@ -29,7 +29,10 @@ public record SlowStarts(Map<String, Series> bySlot) {
     /** A series ends if no slow start is seen for this long, because a short run can fall between two listings. */
     private static final Duration MAX_GAP = Duration.ofMinutes(5);
 
-    /** A periodic job may finish before its first health check, so its long wait also ends the series. */
+    /**
+     * The states that end a series. {@code WAITING} is one of them, because a periodic job may finish before its first
+     * health check, and then waits for its next run without ever having been listed as running.
+     */
     private static final Set<TaskState> ENDS_SERIES = Set.of(TaskState.RUNNING, TaskState.WAITING);
 
     /** When the agent first and last saw a task of the series starting slowly. */

@@ -1,8 +1,7 @@
 package dev.holdfast.swarm.core.world;
 
 /**
- * The health of the agent's state folder. The agent executes no action that it cannot record in the journal
- * there.
+ * The health of the agent's state directory. The agent executes no action that it cannot record in the journal there.
  *
  * @param detail the path and the error, for display only
  */

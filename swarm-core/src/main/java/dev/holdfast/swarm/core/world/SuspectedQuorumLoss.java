@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An early sign that the Swarm has lost its quorum: the agents of too many managers have just stopped reporting.
- * Docker needs up to half a minute to notice the loss, and the agent uses that time to start the checks that precede a
- * heal.
+ * An early sign that the Swarm has lost its quorum: the agents of too many managers have just stopped reporting. Docker
+ * needs up to half a minute to notice the loss, and the agent uses that time to start the checks that precede a
+ * recovery.
  *
  * @param unreachableManagers the managers whose agents have stopped reporting, or that have no agent and are
  *     unreachable
@@ -21,7 +21,7 @@ import java.util.Optional;
  */
 public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp since) {
     /**
-     * The time until Docker reports "no leader": an election timeout of up to 20 s, plus 11 s (swarmkit's
+     * The time until Docker reports "no leader": an election timeout of up to 20 s, plus 11 s (SwarmKit's
      * {@code lostQuorumTimeout}).
      */
     private static final Duration DOCKER_DETECTION_TIME = Duration.ofSeconds(32);
@@ -70,8 +70,8 @@ public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp s
     }
 
     /**
-     * Returns the time until which requests to Swarm's control plane should be deferred, if any. A request that
-     * arrives before Docker has noticed the loss blocks for 20 s, never returns "no leader", and so delays the heal.
+     * Returns the time until which requests to Swarm's control plane should be deferred, if any. A request that arrives
+     * before Docker has noticed the loss blocks for 20 s, never returns "no leader", and so delays the recovery.
      */
     public static Optional<Timestamp> deferRequestsUntil(World world) {
         return detect(world)

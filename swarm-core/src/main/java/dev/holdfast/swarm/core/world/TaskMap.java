@@ -47,7 +47,9 @@ public record TaskMap(
 
     public static final TaskMap EMPTY = new TaskMap(Optional.empty(), Map.of(), List.of(), Map.of());
 
-    /** If a leader has not started a lost node's service in this time, a new leader won't either. */
+    /**
+     * If the leader has not rescheduled a lost node's service within this time, a new leader would not do so either.
+     */
     private static final Duration RESCHEDULE_TIMEOUT = Duration.ofMinutes(10);
 
     /** The leader may list a node that has left as ready for this long. */
@@ -286,7 +288,7 @@ public record TaskMap(
 
     /**
      * Returns the nodes that run the service, or its previous nodes if it has just gone down with one of them. If the
-     * quorum is lost before Swarm reschedules the service, it must still count as one that a heal would bring back.
+     * quorum is lost before Swarm reschedules the service, it must still count as one that a recovery would bring back.
      */
     private Set<String> runningOrJustLostNodes(Set<String> runningOn, Optional<Service> previous, Instant now) {
         if (runningOn.isEmpty() && previous.isPresent() && hasJustLostNode(previous.get(), now)) {
@@ -305,7 +307,7 @@ public record TaskMap(
     }
 
     /**
-     * Returns whether the service's data is tied to a host. Hosts may mount different file systems at the same path,
+     * Returns whether the service's data is local to one host. Hosts may mount different file systems at the same path,
      * so data counts as shared only if it is shared where the service runs, and also on this host if the service could
      * start here.
      *

@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The part of the {@link World} that is accumulated from observations and lost when the agent restarts. Most of
- * it measures how long a condition has held. Its counterpart on disk is {@link PersistentState}.
+ * The part of the {@link World} that is accumulated from observations and lost when the agent restarts. Most of it
+ * measures how long a condition has held. Its counterpart on disk is {@link PersistentState}.
  *
  * @param startedAt when the agent started
  * @param leaderWait how long the Swarm has been without a leader
@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
  * @param operatorRequest the phase of a running {@code holdfast heal now}
  * @param pendingActions the actions that the rules propose, and since when without interruption
  * @param refusals the reasons why rules refuse to act, and since when
- * @param addressTracking how well this host can serve its virtual addresses
- * @param measurements what clients meet at the published ports
+ * @param addressTracking how well this host can serve its VIPs
+ * @param measurements the results of probing the published ports
  * @param signsOfLife when nodes and services were last known to be alive
  * @param nodeTimers how long each node has had its health and membership
  * @param stableSince how long the nodes and services have been unchanged
@@ -106,7 +106,10 @@ public record TransientState(
                 listsServices ? slowStarts.update(world) : slowStarts);
     }
 
-    /** A daemon that has dropped itself lists no peer at all once it has lost the other nodes too. */
+    /**
+     * Returns whether this daemon has dropped itself from the gossip. Once such a daemon has lost the other nodes too,
+     * it lists no peers at all, so an empty list keeps the previous answer.
+     */
     private boolean isStillDropped(Gossip gossip) {
         return gossip.peers().isEmpty() ? droppedFromGossip : gossip.hasDroppedItself();
     }
@@ -147,7 +150,8 @@ public record TransientState(
         world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .filter(report ->
                         report.seesLeader() && report.healing().intent().isEmpty())
-                // A suspended host's clock stops, so a sighting from before the force could pass for a later one.
+                // Only record sightings after a forced recovery. This host's monotonic clock stops while it is
+                // suspended, so an earlier sighting could otherwise be mistaken for a later one.
                 .filter(report -> report.healing().forces().secondsSinceForce().isPresent())
                 .filter(report -> world.gossip().membershipOf(report.swarm().nodeAddress()) == Gossip.Membership.MEMBER)
                 .forEach(report -> seen.put(report.agent(), world.now()));

@@ -30,8 +30,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * An immutable snapshot of everything that the healer knows. All its decisions, safety checks and findings are pure
- * functions of the snapshot, and {@link #update} derives the next snapshot from an {@link Observation}.
+ * An immutable snapshot of everything that the agent knows about the Swarm. All self-healing decisions, safety checks
+ * and findings are pure functions of the snapshot, and {@link #update} derives the next snapshot from an
+ * {@link Observation}.
  *
  * @param now the time of the snapshot
  * @param config the configuration in effect
@@ -41,7 +42,7 @@ import java.util.stream.Stream;
  * @param history the operations that this agent has executed
  * @param docker the Swarm state of the local Docker daemon
  * @param persistentState derived state that survives a restart of the agent
- * @param transientState derived state that starts afresh with the agent
+ * @param transientState derived state that is reset when the agent restarts
  */
 public record World(
         Timestamp now,
@@ -113,7 +114,7 @@ public record World(
         return config.heal().mode();
     }
 
-    /** Returns how well this host can serve its virtual addresses. */
+    /** Returns how well this host can serve its VIPs. */
     public AddressTracking addressTracking() {
         return transientState.addressTracking();
     }
@@ -166,7 +167,10 @@ public record World(
         return successfulResult(new Query.ListTaskContainers()).orElse(List.of());
     }
 
-    /** Returns the ids of the services with a container on the node, at least of those with data, if its agent lists them. */
+    /**
+     * Returns the ids of the services that have a container on the node, or empty if the node's agent has not reported
+     * them. The report of another agent may cover only the stateful services.
+     */
     public Optional<Set<String>> runningServicesOn(SwarmNode node) {
         if (isOwnNode(node.id())) {
             return successfulResult(new Query.ListTaskContainers()).map(TaskContainer::serviceIds);

@@ -10,8 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests which agent a VRRP MASTER whose own Docker daemon is down asks to force a new cluster. The preconditions of
- * the force are tested in the {@code force} package.
+ * Tests which agent a VRRP MASTER whose own Docker daemon is down asks to force a new cluster. The preconditions of the
+ * forced recovery are tested in the {@code force} package.
  */
 class ForceNewClusterRuleTest {
     @ParameterizedTest

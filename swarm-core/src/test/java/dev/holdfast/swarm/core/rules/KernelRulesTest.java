@@ -15,9 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the two rules that repair the kernel's network state: {@link RemoveLinkRule} deletes VXLAN links that
- * Docker has leaked, and {@link ReconnectRule} resets stalled TCP connections to other managers. The agent runs
- * on m1, one of three managers. It acts in the heal mode {@code GUARDED}, and only reports in {@code OBSERVE}.
+ * Tests the two rules that repair the kernel's network state: {@link RemoveLinkRule} deletes VXLAN links that Docker
+ * has leaked, and {@link ReconnectRule} resets stalled TCP connections to other managers. The agent runs on m1, one of
+ * three managers. It acts in the policy {@code GUARDED}, and only reports in {@code OBSERVE}.
  */
 class KernelRulesTest {
 
@@ -31,7 +31,7 @@ class KernelRulesTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(textBlock = """
-            # case,                     link name,       seconds until it is recreated, heal mode, removal attempts
+            # case,                     link name,       seconds until it is recreated, policy, removal attempts
             leaked link,                vx-001001-k3x9a, 100, GUARDED, 1
             short-lived link,           vx-001001-k3x9a,   8, GUARDED, 0
             observe mode,               vx-001001-k3x9a, 100, OBSERVE, 0
@@ -55,7 +55,7 @@ class KernelRulesTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(textBlock = """
-            # case,                      stalled, accepts new connections, heal mode, seconds to run, resets
+            # case,                      stalled, accepts new connections, policy, seconds to run, resets
             manager is back,             true,  true,  GUARDED,    2,  1
             connection works,            false, true,  GUARDED,  100,  0
             manager is still away,       true,  false, GUARDED,  100,  0

@@ -12,7 +12,8 @@ import java.util.Set;
 
 /**
  * Builds the {@link AgentReport} that another manager's agent sends, for tests. Host number N has the agent name aN,
- * the node id mN and the address 10.0.0.N. By default its manager has no leader, and nobody has ever forced.
+ * the node id mN and the address 10.0.0.N. By default its manager has no leader, and no new cluster has ever been
+ * forced.
  */
 final class ManagerReportBuilder {
     private static final long RAFT_INDEX = 10;
@@ -40,7 +41,7 @@ final class ManagerReportBuilder {
         return this;
     }
 
-    /** Sets the number of forces, by any host, in the history of the manager's Raft state. */
+    /** Sets the number of forced recoveries, by any host, in the history of the manager's Raft state. */
     ManagerReportBuilder epoch(long epoch) {
         this.epoch = epoch;
         return this;
@@ -51,7 +52,7 @@ final class ManagerReportBuilder {
         return this;
     }
 
-    /** Sets when this agent itself last forced. */
+    /** Sets when this agent itself last forced a new cluster. */
     ManagerReportBuilder forcedSecondsAgo(int seconds) {
         this.forces = new ForceReport(Optional.of(seconds), /* recovering= */ true, Optional.empty());
         return this;

@@ -46,7 +46,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests a node's absence and return without a force. Host 1 leads, and host 4 runs "db", which is tied to it. */
+/**
+ * Tests the absence and return of a node, without a forced recovery. Host 1 is the leader. Host 4 runs the stateful
+ * service "db", which is pinned to it.
+ */
 class NodeReturnTest {
 
     private static final String HELD_AND_RELEASED = "pause host4; activate host4";
@@ -428,7 +431,7 @@ class NodeReturnTest {
         assertThat(host.runSeconds(15).actionLog()).isEqualTo(actions);
     }
 
-    /** Lets the agent of host 4 fall silent, and has a new leader list the node as unknown before it was paused. */
+    /** Stops the reports of host 4's agent, and makes a new leader list the node as unknown before it can be paused. */
     private RecoveryFixture missElection() {
         agentReports("db").runSeconds(2).builder.stopReports("a4");
         return host.runSeconds(3).withNode(4, NodeState.UNKNOWN);

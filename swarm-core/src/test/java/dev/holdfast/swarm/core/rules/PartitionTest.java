@@ -35,13 +35,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests how {@link PartitionDetector} detects a <em>rival</em>: an unreachable manager that may have forced a
- * new cluster on the other side of a network split. A manager forces only if it reaches all witnesses (outside
- * hosts, by default the gateway). If it disappears together with the witnesses, it may still reach them, and
+ * Tests how {@link PartitionDetector} detects a <em>rival</em>: an unreachable manager that may have forced a new
+ * cluster on the other side of a network partition. A manager forces a new cluster only if it reaches all witnesses
+ * (outside hosts, by default the gateway). If it disappears together with the witnesses, it may still reach them, and
  * becomes a rival.
  *
- * <p>The agent under test runs on m1, which keeps its leader m3. Manager m2 is the potential rival. The fields
- * describe the network as m1 observes it; a change takes effect with the next {@link #runSeconds}.
+ * <p>The agent under test runs on m1, which keeps its leader m3. Manager m2 is the potential rival. The fields describe
+ * the network as m1 observes it; a change takes effect with the next {@link #runSeconds}.
  */
 class PartitionTest {
     /** How long the witnesses must be unreachable before a lost manager becomes a rival. */
@@ -251,7 +251,7 @@ class PartitionTest {
         assertThat(hasRival()).isEqualTo(expected);
     }
 
-    /** Only in the mode {@code GUARDED} do agents force by themselves. */
+    /** Agents force a new cluster automatically only under the {@code GUARDED} policy. */
     @ParameterizedTest
     @EnumSource(names = "GUARDED", mode = EnumSource.Mode.EXCLUDE)
     void detectsRivalOnlyInGuardedModeButKeepsItInAnyMode(HealMode otherMode) {

@@ -51,15 +51,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Test fixture for the rules that clean up after a force. It fakes the Docker daemon of m1, the leader of three
- * managers, which runs task t1 of the service "web" (with an ingress port) and the standalone container "proxy". Host
- * number N has the node id mN and the agent aN.
+ * Test fixture for the rules that clean up after a forced recovery. It fakes the Docker daemon of m1, the leader of
+ * three managers, which runs task t1 of the service "web" (with an ingress port) and the standalone container "proxy".
+ * Host number N has the node id mN and the agent aN.
  *
- * <p>A typical test calls {@link #force()}, changes fields to alter what Docker reports, lets
- * {@link #runSeconds} execute the actions that the real rules plan, and checks the {@link #actionLog}.
+ * <p>A typical test calls {@link #force()}, changes fields to alter what Docker reports, lets {@link #runSeconds}
+ * execute the actions that the real rules plan, and checks the {@link #actionLog}.
  *
- * <p>As in Docker, a force changes the daemon's name in the overlay network's gossip, and only a restart of the
- * daemon recreates its ingress load balancer.
+ * <p>As in Docker, a forced recovery changes the daemon's name in the overlay network's gossip, and only a restart of
+ * the daemon recreates its ingress load balancer.
  */
 final class RecoveryFixture {
 
@@ -195,16 +195,19 @@ final class RecoveryFixture {
         return force(forceResult, TYPICAL_FORCE_DURATION);
     }
 
-    /** Records a force after the loss of m2 and m3. Whatever its recorded result, m1 is then the only manager. */
+    /**
+     * Records a forced recovery after the loss of m2 and m3. Whatever its recorded result, m1 is then the only manager.
+     */
     RecoveryFixture force(Result forceResult, Duration duration) {
         recordForce(forceResult, duration);
-        // The force restarts the gossip and stops the local task. The new leader has no heartbeats from m2 and m3.
+        // The forced recovery restarts the gossip and stops the local task. The new leader has no heartbeats from m2
+        // and m3.
         gossipName = "forced";
         tasks.set(0, webTask("t1").state(TaskState.PENDING).updatedAt(now()).build());
         return withReachableManagers(1).withNode(2, NodeState.UNKNOWN).withNode(3, NodeState.UNKNOWN);
     }
 
-    /** Only writes the force to the journal, while there is no leader. */
+    /** Only writes the forced recovery to the journal, while there is no leader. */
     RecoveryFixture recordForce(Result forceResult, Duration duration) {
         builder.withDocker(SwarmState.NO_LEADER).runRound();
         Set<String> lostNodes = Set.of("m2", "m3");
@@ -244,7 +247,7 @@ final class RecoveryFixture {
         return putNode(nodeAfterForce(number).drainedByHoldfast().build());
     }
 
-    /** Starts a node with the manager role. After the force, only m1 is a Raft member. */
+    /** Returns a builder for a node with the manager role. After the forced recovery, only m1 is a Raft member. */
     private static NodeBuilder nodeAfterForce(int number) {
         NodeBuilder node = new NodeBuilder(number).role(NodeRole.MANAGER);
         return number == 1 ? node.inRaft(Reachability.REACHABLE, /* isLeader= */ true) : node;

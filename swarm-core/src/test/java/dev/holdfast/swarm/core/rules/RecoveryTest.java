@@ -40,13 +40,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests the {@link Recovery} that follows a force: drain the nodes, write a Raft snapshot, restart Docker
+ * Tests the {@link Recovery} that follows a forced recovery: drain the nodes, write a Raft snapshot, restart Docker
  * ({@code restart-docker}) and activate the node again.
  *
- * <p>In the {@link RecoveryFixture}, host 1 runs the service "web" and the standalone container "proxy", and
- * forces after losing hosts 2 and 3. It executes one step per second. Durations without a name are simply long
- * enough for all due actions to run. The journal records {@link Result#UNKNOWN} if the agent crashes during an
- * action.
+ * <p>In the {@link RecoveryFixture}, host 1 runs the service "web" and the standalone container "proxy", and forces a
+ * new cluster after losing hosts 2 and 3. It executes one step per second. Durations without a name are simply long
+ * enough for all due actions to run. The journal records {@link Result#UNKNOWN} if the agent crashes during an action.
  */
 class RecoveryTest {
     private static final String FULL_RECOVERY = "drain host1, host2, host3; snapshot; restart-docker; activate host1";
@@ -134,7 +133,10 @@ class RecoveryTest {
                 .isEqualTo(FULL_RECOVERY);
     }
 
-    /** A step is repeated unless Docker's state shows that it took effect. A snapshot never shows there. */
+    /**
+     * An interrupted step is repeated unless Docker's state shows that it took effect. A snapshot is not visible in
+     * that state, so it is always repeated.
+     */
     @ParameterizedTest(name = "{0}, took effect: {2}")
     @CsvSource(textBlock = """
             # interrupted step, steps before it, it took effect, total number of actions

@@ -47,12 +47,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests when a manager that has dropped out of its Swarm leaves and joins again, and when it is left alone. The
- * agent under test runs on m1, which gets the new node id m9 if it rejoins. Agent a2 runs on the leader m2, and
- * reports how that leader lists m1 (its <em>status</em>). By default a2 agrees to readmit m1, and neither side
- * has any services.
+ * Tests when a manager that has dropped out of its Swarm leaves and joins again, and when it is left alone. The agent
+ * under test runs on m1, which gets the new node id m9 if it rejoins. Agent a2 runs on the leader m2, and reports how
+ * that leader lists m1 (its <em>status</em>). By default a2 agrees to readmit m1, and neither side has any services.
  *
- * <p>An epoch counts the forces, and a fork is a Raft state that lives on beside the forced one.
+ * <p>The epoch is the number of forced recoveries. A fork is a copy of the Raft state that is still in use after
+ * another manager has forced a new cluster.
  */
 class RejoinRuleTest {
     /** The plans that these tests expect, each with the labels of its kind, optional target and reason. */
@@ -413,7 +413,7 @@ class RejoinRuleTest {
             1, m0, false, ABSENT,              true
             1, m2, true,  MANAGER_NOT_IN_RAFT, true
             1, m2, false, MANAGER_NOT_IN_RAFT, false
-            # There is no tie if the other Raft group still contains m1, or if nobody has forced.
+            # There is no tie if the other Raft group still contains m1, or if no new cluster was forced.
             1, m0, true,  UNREACHABLE,         false
             0, m0, true,  MANAGER_NOT_IN_RAFT, false
             """)
@@ -574,7 +574,7 @@ class RejoinRuleTest {
         builder.withHealMode(HealMode.OBSERVE);
         assertThat(decideAfterSeconds(0)).isEqualTo(Decision.ONLY_REPORT_LEAVE);
 
-        // The leave is cancelled, so if the node is in no Swarm afterwards, an operator has taken it out.
+        // The leave is canceled, so if the node is in no Swarm afterwards, an operator has taken it out.
         ActionHistory.Entry leave = builder.world().history().running().orElseThrow();
         builder.apply(new Observation.ActionRecorded(
                 leave.end(Result.CANCELLED, "", builder.world().now())));
@@ -622,7 +622,7 @@ class RejoinRuleTest {
         execute(Decision.END_REJOIN, Result.SUCCESS);
         builder.restartAgent();
 
-        // The procedure is over, so a later leave is an operator's.
+        // The procedure is over, so a later leave must have been an operator's decision.
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);
         assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.STAY_OUT_ON_PURPOSE);
     }

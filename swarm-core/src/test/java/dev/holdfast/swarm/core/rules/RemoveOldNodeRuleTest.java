@@ -276,7 +276,7 @@ class RemoveOldNodeRuleTest {
         assertThat(plan()).isEqualTo("remove m3 stale-node-entry");
     }
 
-    /** Starts the entry m9 of a manager that began to join, but never sent a heartbeat. */
+    /** Returns a builder for the entry m9 of a manager that began to join, but never sent a heartbeat. */
     private static NodeBuilder blankEntry() {
         return new NodeBuilder(9).neverConnected().role(NodeRole.MANAGER).state(NodeState.UNKNOWN);
     }

@@ -51,7 +51,10 @@ final class RuleFixtures {
         builder.stub(new Query.ListServices(), new ApiReply.Ok<>(workload));
     }
 
-    /** Returns the plan's kind, its target if it has one, and its reason, for example {@code demote m3 stale-node-entry}. */
+    /**
+     * Returns the plan's kind, its target if it has one, and its reason, for example {@code demote m3
+     * stale-node-entry}.
+     */
     static String summarize(Plan plan) {
         Plan proposed = plan instanceof Plan.WouldAct would ? would.act() : plan;
         String target = proposed instanceof Plan.Act act ? act.subject() : "";

@@ -172,7 +172,7 @@ class ServiceFindingsTest {
         assertThat(findingsAfterSeconds(0)).containsExactly("service-unreachable web");
     }
 
-    /** Clients connect to the VRRP MASTER's virtual address, but a host-mode port is open only where its task runs. */
+    /** Clients connect to the VRRP MASTER's VIP, but a host-mode port is open only where its task runs. */
     @Test
     void reportsOnMasterIfHostModePortIsServedOnlyElsewhere() {
         host.builder.becomeMaster();

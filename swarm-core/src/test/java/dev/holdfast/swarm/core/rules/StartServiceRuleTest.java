@@ -17,11 +17,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that the agent restarts a service that its force has stopped. The task of the service "web" exits with 0, as
- * databases do, so Swarm regards it as complete and does not replace it under the restart policy {@code on-failure}.
+ * Tests that the agent restarts a service that its forced recovery has stopped. The task of the service "web" exits
+ * with 0, as databases do, so Swarm regards it as complete and does not replace it under the restart policy
+ * {@code on-failure}.
  *
- * <p>In the fixture, "web" has one replica, task t1 on this host. After {@code force()}, the agent first runs
- * its recovery (drain, snapshot, restart of Docker, activate), at one action per second.
+ * <p>In the fixture, "web" has one replica, task t1 on this host. After {@code force()}, the agent first runs its
+ * recovery (drain, snapshot, restart of Docker, activate), at one action per second.
  */
 class StartServiceRuleTest {
 
@@ -32,7 +33,7 @@ class StartServiceRuleTest {
 
     private static final int SECONDS_FOR_ALL_RETRIES = 400;
 
-    /** The advice in the status of a service that the force has stopped and that the agent does not start. */
+    /** The advice in the status of a service that the forced recovery has stopped and that the agent does not start. */
     private static final String START_MANUALLY =
             ". The recovery stopped a task, and Swarm will not replace it. To start it, run sudo docker service update --force web";
 
@@ -218,7 +219,10 @@ class StartServiceRuleTest {
         assertThat(host.runSeconds(30).count(Action.START_SERVICE)).isEqualTo(1);
     }
 
-    /** The journal names none of its tasks, because it had exited before the force, or ran on another host. */
+    /**
+     * The journal names none of the service's tasks, because the service had exited before the forced recovery or ran
+     * on another host.
+     */
     @ParameterizedTest
     @CsvSource({
         "FAILED, 1, 20, 1",

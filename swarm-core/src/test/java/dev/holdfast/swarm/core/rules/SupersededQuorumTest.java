@@ -26,8 +26,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the warning after a working quorum was <em>superseded</em>: managers m1 (this host) and m2 lose contact with m3
- * and keep their leader. If m3 meanwhile forces and then returns, Docker silently replaces their Raft state with that
- * of m3, which drops their changes. An agent's epoch counts the forces in the history of its Raft state.
+ * and keep their leader. If m3 meanwhile forces a new cluster and then returns, Docker silently replaces their Raft
+ * state with that of m3, which drops their changes. An agent's epoch counts the forced recoveries in the history of its
+ * Raft state.
  *
  * <p>Each test starts at the moment when m3 is lost, after the agent has run for a minute in a healthy cluster.
  */
@@ -58,7 +59,7 @@ class SupersededQuorumTest {
         builder.withLeader(leader(1), manager(2), unreachable(3));
     }
 
-    /** Starts the report of an agent that follows m3. */
+    /** Returns a builder for the report of an agent that follows m3. */
     private static ManagerReportBuilder report(int hostNumber, long epoch) {
         return new ManagerReportBuilder(hostNumber).leader("m3").epoch(epoch);
     }
@@ -176,7 +177,8 @@ class SupersededQuorumTest {
     @Test
     void detectsForceWithoutAgentReportAndWarnsUntilDismissed() {
         builder.runSeconds(WORKING_SECONDS);
-        // No agent reports the force, but its traces show: m1 is evicted from Raft for a while, and m2 still is.
+        // No agent reports the forced recovery, but its traces show: m1 is evicted from Raft for a while, and m2 still
+        // is.
         builder.withDocker(SwarmState.WORKER).runSeconds(20);
         builder.restartAgent().withLeader(manager(1), outsideRaft(2), leader(3));
         assertThat(findingsText(builder.runSeconds(600))).startsWith(SUPERSEDED);
@@ -191,7 +193,7 @@ class SupersededQuorumTest {
     void clearsWarningOnceDroppedChangesAreRedeployed() {
         dropped = DROPPED_SECRET;
         builder.runSeconds(WORKING_SECONDS);
-        // The managers reunite, and the report of the force arrives a little later.
+        // The managers reunite, and the report of the forced recovery arrives a little later.
         builder.withLeader(manager(1), manager(2), leader(3)).runSeconds(20);
         builder.receiveReports(report(3, NEW_EPOCH).forcedSecondsAgo(60).build());
         assertThat(findingsText(builder)).contains("secret key");
@@ -202,7 +204,7 @@ class SupersededQuorumTest {
     @Test
     void warnsOnlyAfterAdoptingForcedStateEvenIfForcingHostIsLostAgain() {
         builder.runSeconds(WORKING_SECONDS);
-        // Host 3 is back and reports its force, but m1 still leads the old Raft state.
+        // Host 3 is back and reports its forced recovery, but m1 still leads the old Raft state.
         builder.receiveReports(report(3, NEW_EPOCH).forcedSecondsAgo(40).build());
         builder.withLeader(leader(1), manager(2), manager(3));
         assertThat(findingsText(builder)).isEmpty();

@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests when the outage of another agent (a peer) counts as planned, so that healing waits for the peer to return.
+ * Tests when the outage of another agent (a peer) counts as planned, so that self-healing waits for the peer to return.
  * Each {@code with...} call is an event that this agent receives from the peer at the given time.
  */
 class KnownPeersTest {
@@ -20,7 +20,7 @@ class KnownPeersTest {
     /** For this long, a Docker daemon that is down is assumed to be restarting. */
     private static final Duration DOCKER_RESTART_TIME = Duration.ofMinutes(3);
 
-    /** For this long, a shutdown or hand-over explains a subsequent loss of the leader. */
+    /** For this long, a shutdown or handover explains a subsequent loss of the leader. */
     private static final Duration MAX_SHUTDOWN_TIME = Duration.ofMinutes(5);
 
     private static final Timestamp START = new Timestamp(0, Instant.EPOCH);
