@@ -276,7 +276,7 @@ public final class AddressPolicy {
      */
     private Optional<Verdict> rateByGossip(Router router) {
         List<Integer> clusterPorts = ports.clusterPorts().orElse(List.of());
-        Optional<AgentReport> healer = RejoinGossipRule.findHealerMissingFromGossip(world);
+        Optional<AgentReport> healer = RejoinGossipRule.findRecoveringManagerMissingFromGossip(world);
         if (healer.isEmpty() || router.kind() != Kind.CONFIGURED || clusterPorts.isEmpty()) {
             return Optional.empty();
         }

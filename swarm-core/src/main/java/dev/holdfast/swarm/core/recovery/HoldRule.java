@@ -156,7 +156,7 @@ public final class HoldRule implements Rule {
     private static Optional<Plan> findRefusal(Map<SwarmNode, List<Hold>> holds, World world) {
         return holds.entrySet().stream()
                 .flatMap(node -> node.getValue().stream()
-                        .filter(hold -> !hold.isInEffectOn(node.getKey()) && !NodeFacts.hearsLeadersAgent(world))
+                        .filter(hold -> !hold.isInEffectOn(node.getKey()) && !NodeFacts.isRemoteLeaderReporting(world))
                         .flatMap(hold -> findObstacle(hold, node.getKey(), world).stream()
                                 .map(obstacle -> obstacle + "; " + describeManualRepair(hold, node.getKey()))))
                 .findFirst()

@@ -34,7 +34,7 @@ final class NodeDownHold {
         if (!node.isReady()) {
             return Optional.of(PAUSE).filter(_ -> node.isCordoned() || isAbsentWithWriters(node, world));
         }
-        return (node.isCordoned() ? findEndOfDoubt(node, world) : findWarningSign(node, world)).map(PAUSE::until);
+        return (node.isCordoned() ? findEndOfDownRisk(node, world) : findWarningSign(node, world)).map(PAUSE::until);
     }
 
     private static boolean isAbsentWithWriters(SwarmNode node, World world) {
@@ -68,7 +68,7 @@ final class NodeDownHold {
     }
 
     /** Returns until when a node that is ready and already cordoned may still be marked {@code Down}. */
-    private static Optional<Timestamp> findEndOfDoubt(SwarmNode node, World world) {
+    private static Optional<Timestamp> findEndOfDownRisk(SwarmNode node, World world) {
         List<Timestamp> ends = new ArrayList<>();
         findRemovedManager(node, world).ifPresent(ends::add);
         if (!node.isDrained() && Writers.of(world).existOn(node)) {

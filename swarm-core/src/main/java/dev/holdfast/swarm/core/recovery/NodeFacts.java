@@ -73,7 +73,7 @@ final class NodeFacts {
     }
 
     /** Returns whether another host is the leader, and this host is receiving reports from that host's agent. */
-    static boolean hearsLeadersAgent(World world) {
+    static boolean isRemoteLeaderReporting(World world) {
         return world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .anyMatch(report -> report.seesLeader()
                         && report.nodeId().equals(world.docker().lastLeaderId()));
@@ -84,6 +84,6 @@ final class NodeFacts {
      * otherwise. This lets the leader's agent act first, so that two agents do not take the same step.
      */
     static Duration yieldToLeader(Duration delay, World world) {
-        return hearsLeadersAgent(world) ? delay : Duration.ZERO;
+        return isRemoteLeaderReporting(world) ? delay : Duration.ZERO;
     }
 }

@@ -57,7 +57,7 @@ public final class RejoinGossipRule implements Rule {
     @Override
     public List<PollRequest> pollRequests(World world) {
         boolean restartIsDue = isRestartDue(world);
-        List<AgentReport> managers = Stream.concat(clearingManagers(world), findRecentHealer(world).stream())
+        List<AgentReport> managers = Stream.concat(clearingManagers(world), findRecoveringManager(world).stream())
                 .toList();
         List<PollRequest> requests = new ArrayList<>();
         if (restartIsDue || !managers.isEmpty()) {
@@ -86,7 +86,7 @@ public final class RejoinGossipRule implements Rule {
         }
         // After an earlier attempt, the grace period has passed once, and the node may still be drained.
         Duration forceAge =
-                findRecentHealer(world).map(RejoinGossipRule::forceAge).orElse(Duration.ZERO);
+                findRecoveringManager(world).map(RejoinGossipRule::forceAge).orElse(Duration.ZERO);
         if (Recovery.restartsWithin(forceAge, world).findAny().isPresent()) {
             return Duration.ZERO;
         }
@@ -111,8 +111,8 @@ public final class RejoinGossipRule implements Rule {
         if (isDroppedWorker(world)) {
             return Recovery.findRestartObstacle(world).isEmpty() && Recovery.mayRestart(Timing.SIDE_EFFECTS, world);
         }
-        return findHealerMissingFromGossip(world)
-                        .filter(healer -> isCutOffFrom(healer, world))
+        return findRecoveringManagerMissingFromGossip(world)
+                        .filter(recoveringManager -> isIsolatedFrom(recoveringManager, world))
                         .isPresent()
                 && !isDroppedManager(world);
     }
@@ -139,12 +139,12 @@ public final class RejoinGossipRule implements Rule {
      * exception is a new forced recovery.
      */
     private static boolean isIdleAndCleared(World world) {
-        return clearingManagers(world).anyMatch(manager -> isCutOffFrom(manager, world))
+        return clearingManagers(world).anyMatch(manager -> isIsolatedFrom(manager, world))
                 && world.successfulResult(new Query.ListTaskContainers())
                         .filter(List::isEmpty)
                         .isPresent()
                 && (Recovery.mayRestart(Timing.SIDE_EFFECTS, world)
-                        || findHealerMissingFromGossip(world).isPresent());
+                        || findRecoveringManagerMissingFromGossip(world).isPresent());
     }
 
     /** Returns the agents of the managers that have cleared this node for a restart of Docker. */
@@ -164,15 +164,15 @@ public final class RejoinGossipRule implements Rule {
     }
 
     /** Returns the report of the recovering manager, if that manager is missing from this node's gossip. */
-    public static Optional<AgentReport> findHealerMissingFromGossip(World world) {
-        return findRecentHealer(world).filter(healer -> isMissingFromGossip(healer, world));
+    public static Optional<AgentReport> findRecoveringManagerMissingFromGossip(World world) {
+        return findRecoveringManager(world).filter(recoveringManager -> isMissingFromGossip(recoveringManager, world));
     }
 
     /**
      * Returns the report of the manager that has recently forced a new cluster. Returns empty if this host has since
      * gossiped with that manager, restarted Docker, or given up on the restart.
      */
-    private static Optional<AgentReport> findRecentHealer(World world) {
+    private static Optional<AgentReport> findRecoveringManager(World world) {
 
         // The most recent forced recovery may have been interrupted or abandoned, so prefer one that took effect.
         Comparator<AgentReport> recoveringFirst =
@@ -188,9 +188,9 @@ public final class RejoinGossipRule implements Rule {
      * Returns whether this node has gossiped with the manager since its forced recovery. If so, a later gap in the
      * gossip has another cause, such as a loose cable.
      */
-    private static boolean wasSeenSinceForce(AgentReport healer, World world) {
-        Timestamp seenAt = world.transientState().seenInGossip().get(healer.agent());
-        return seenAt != null && seenAt.isYoungerThan(forceAge(healer), world.now());
+    private static boolean wasSeenSinceForce(AgentReport recoveringManager, World world) {
+        Timestamp seenAt = world.transientState().seenInGossip().get(recoveringManager.agent());
+        return seenAt != null && seenAt.isYoungerThan(forceAge(recoveringManager), world.now());
     }
 
     /**
@@ -208,8 +208,8 @@ public final class RejoinGossipRule implements Rule {
      * Returns the time since the agent's last forced recovery. If there was none, returns an age that is too old to
      * matter.
      */
-    private static Duration forceAge(AgentReport healer) {
-        return healer.healing()
+    private static Duration forceAge(AgentReport recoveringManager) {
+        return recoveringManager.healing()
                 .forces()
                 .secondsSinceForce()
                 .map(Duration::ofSeconds)
@@ -220,7 +220,7 @@ public final class RejoinGossipRule implements Rule {
      * Returns whether the manager is missing from the gossip although no firewall blocks its port, so that a restart
      * can help.
      */
-    private static boolean isCutOffFrom(AgentReport manager, World world) {
+    private static boolean isIsolatedFrom(AgentReport manager, World world) {
         return isMissingFromGossip(manager, world)
                 && gossipProbe(manager).flatMap(world::result).orElse(false);
     }

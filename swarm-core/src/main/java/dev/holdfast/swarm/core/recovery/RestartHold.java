@@ -83,7 +83,7 @@ final class RestartHold {
     private static boolean acceptsRequest(SwarmNode node, World world) {
         // Each manager counts only its own drains, so the limit on attempts works only if the followers leave these
         // drains to the leader.
-        boolean isLeftToLeader = NodeFacts.hearsLeadersAgent(world)
+        boolean isLeftToLeader = NodeFacts.isRemoteLeaderReporting(world)
                 && !world.docker().lastLeaderId().equals(Optional.of(node.id()));
         // Restarting Docker on this manager also restarts its gossip, which could isolate the node again. So this
         // manager restarts first.
@@ -110,7 +110,7 @@ final class RestartHold {
         return node.isCordoned()
                 && node.isReady()
                 && !world.isOwnNode(node.id())
-                && !NodeFacts.hearsLeadersAgent(world)
+                && !NodeFacts.isRemoteLeaderReporting(world)
                 && world.gossip().membershipOf(node) == Gossip.Membership.MISSING
                 && world.workload()
                         .filter(Workload::usesOverlay)

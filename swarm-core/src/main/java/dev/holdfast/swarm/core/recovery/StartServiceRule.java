@@ -50,7 +50,7 @@ public final class StartServiceRule implements Rule {
         for (SwarmService service : workload.services()) {
             List<SwarmTask> tasks = tasksOf.apply(service);
             boolean startDue = stoppedBy.entrySet().stream()
-                    .filter(stop -> tasks.contains(stop.getKey()) && !mayLackDatabase(stop.getKey(), workload))
+                    .filter(stop -> tasks.contains(stop.getKey()) && !mayBeMissingDependency(stop.getKey(), workload))
                     .anyMatch(stop -> Recovery.isStartDue(service, stop.getValue(), world));
             if (startDue && StoppedTasks.mayStart(service, tasks, stoppedBy.keySet())) {
                 actions.add(new Plan.Act(
@@ -109,7 +109,7 @@ public final class StartServiceRule implements Rule {
      * Returns whether the task failed by itself while a stateful service, such as its database, is not running yet.
      * Starting the task now would probably just make it fail again.
      */
-    private static boolean mayLackDatabase(SwarmTask task, Workload workload) {
+    private static boolean mayBeMissingDependency(SwarmTask task, Workload workload) {
         if (task.state() != TaskState.FAILED || task.hasLostContainer()) {
             return false;
         }

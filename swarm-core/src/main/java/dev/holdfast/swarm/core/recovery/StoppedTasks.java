@@ -46,10 +46,10 @@ public final class StoppedTasks {
             // Timestamps come from the clocks of different hosts, so an earlier task that Swarm has shut down may look
             // newer than the task that this agent stopped. Such tasks are left out of the comparison.
             boolean exitedOnOurStop = task.state() == TaskState.COMPLETE && entriesByTaskId.containsKey(task.id());
-            List<SwarmTask> rivals = slot.stream()
+            List<SwarmTask> otherTasks = slot.stream()
                     .filter(other -> !exitedOnOurStop || !wasDrained(other))
                     .toList();
-            if (hasEnded(task) && isLastInSlot(task, rivals) && !awaitsNextRun(slot, entriesByTaskId.keySet())) {
+            if (hasEnded(task) && isLastInSlot(task, otherTasks) && !awaitsNextRun(slot, entriesByTaskId.keySet())) {
                 findStoppingAction(task, slot, entriesByTaskId, force).ifPresent(entry -> unreplaced.put(task, entry));
             }
         }

@@ -47,7 +47,7 @@ final class ReconnectRule implements Rule {
                             && entry.endedAt().isYoungerThan(RESET_COOLDOWN, world.now()));
             boolean acceptsConnections =
                     world.result(new Query.ProbeTcpPort(reconnect.manager())).orElse(false);
-            if (!justReset && acceptsConnections && !areBothCutOffFromLeader(manager, world)) {
+            if (!justReset && acceptsConnections && !areBothIsolatedFromLeader(manager, world)) {
                 actions.add(new Plan.Act(
                         reconnect, Reason.CONNECTION_STALLED, RequiredPolicy.AT_LEAST_MANUAL, manager.hostname()));
             }
@@ -87,7 +87,7 @@ final class ReconnectRule implements Rule {
      * recovery on that host. Both should reach the leader first. If they connected to each other, they would only start
      * elections, which delay their return and could give the old Raft state a leader.
      */
-    private static boolean areBothCutOffFromLeader(Manager manager, World world) {
+    private static boolean areBothIsolatedFromLeader(Manager manager, World world) {
         List<AgentReport> reports = world.clusterReports(SwarmSnapshot.MAX_AGE);
         return !world.hasLeader()
                 && reports.stream().anyMatch(AgentReport::seesLeader)

@@ -132,7 +132,7 @@ public record ProbeHistory(
         if (observation instanceof Observation.QueryCompleted<?> completed) {
             if (completed.query() instanceof Query.ProbeManager(Endpoint manager)
                     && completed.value() instanceof ProbeResult probe) {
-                if (SuspectedQuorumLoss.hasUndoubtedLeader(world)) {
+                if (SuspectedQuorumLoss.hasLeaderAndNoSuspectedLoss(world)) {
                     return withDetourIfProven(probe);
                 }
                 return withProbe(manager, probe, completed.requestedAt());
@@ -170,7 +170,7 @@ public record ProbeHistory(
     }
 
     private ProbeHistory retainProbedManagers(Set<Query.Key> activeQueries, World world) {
-        boolean leaderIsBack = SuspectedQuorumLoss.hasUndoubtedLeader(world);
+        boolean leaderIsBack = SuspectedQuorumLoss.hasLeaderAndNoSuspectedLoss(world);
         Map<Endpoint, ManagerHistory> next = new HashMap<>(managers);
         next.keySet()
                 .removeIf(manager -> leaderIsBack || !activeQueries.contains(new Query.ProbeManager(manager).key()));

@@ -23,7 +23,7 @@ public record SignsOfLife(Map<String, Timestamp> lastSeen) {
     }
 
     SignsOfLife update(Observation observation, World world) {
-        if (SuspectedQuorumLoss.hasUndoubtedLeader(world)) {
+        if (SuspectedQuorumLoss.hasLeaderAndNoSuspectedLoss(world)) {
             return EMPTY;
         }
         return observation

@@ -65,7 +65,7 @@ public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp s
     }
 
     /** Returns whether Docker reports a leader and no loss of the quorum is suspected. */
-    static boolean hasUndoubtedLeader(World world) {
+    static boolean hasLeaderAndNoSuspectedLoss(World world) {
         return world.hasLeader() && detect(world).isEmpty();
     }
 

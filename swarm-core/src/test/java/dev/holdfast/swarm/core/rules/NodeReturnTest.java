@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class NodeReturnTest {
 
-    private static final String HELD_AND_RELEASED = "pause host4; activate host4";
+    private static final String PAUSED_AND_ACTIVATED = "pause host4; activate host4";
 
     private final RecoveryFixture host = new RecoveryFixture();
 
@@ -76,12 +76,12 @@ class NodeReturnTest {
         host.withNode(4, NodeState.READY).runSeconds(20);
     }
 
-    private RecoveryFixture giveUp() {
+    private RecoveryFixture markDown() {
         host.tasks.set(1, oldTask().desired(TaskState.SHUTDOWN).build());
         return host.withNode(4, NodeState.DOWN).runSeconds(1);
     }
 
-    private RecoveryFixture comeBack() {
+    private RecoveryFixture returnNode() {
         return host.putNode(new NodeBuilder(4).pausedByHoldfast().build());
     }
 
@@ -108,16 +108,16 @@ class NodeReturnTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, ServiceBuilder.GLOBAL})
-    void holdsNodeWithoutAgentBackUntilItsOldTaskHasEnded(int replicas) {
+    void keepsNodeWithoutAgentPausedUntilItsOldTaskHasEnded(int replicas) {
         deploy(database().replicas(replicas));
-        assertThat(giveUp().actionLog()).isEqualTo("pause host4");
-        assertThat(comeBack().runSeconds(120).actionLog()).isEqualTo("pause host4");
-        assertThat(endOldTask().runSeconds(1).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(markDown().actionLog()).isEqualTo("pause host4");
+        assertThat(returnNode().runSeconds(120).actionLog()).isEqualTo("pause host4");
+        assertThat(endOldTask().runSeconds(1).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @Test
     void countsTheTimeoutFromTheReturnOfAManagerThatRaftHasNotReachedYet() {
-        giveUp();
+        markDown();
         NodeBuilder manager =
                 new NodeBuilder(4).inRaft(Reachability.UNREACHABLE, false).pausedByHoldfast();
         host.putNode(manager.state(NodeState.DOWN).build()).runSeconds(400);
@@ -126,12 +126,12 @@ class NodeReturnTest {
                         .runSeconds(290)
                         .actionLog())
                 .isEqualTo("pause host4");
-        assertThat(host.runSeconds(20).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(host.runSeconds(20).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @Test
-    void holdsNodeBackWhileItsRemovedManagerStillRuns() {
-        giveUp();
+    void keepsNodePausedWhileItsRemovedManagerStillRuns() {
+        markDown();
         endOldTask()
                 .builder
                 .receiveReports(new ManagerReportBuilder(4).leader("m1").build());
@@ -139,11 +139,11 @@ class NodeReturnTest {
         host.putNode(
                 new NodeBuilder(4).role(NodeRole.MANAGER).pausedByHoldfast().build());
         assertThat(host.runSeconds(30).actionLog()).isEqualTo("pause host4");
-        assertThat(agentReports().runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(agentReports().runSeconds(2).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @Test
-    void guardsWriterBesideRemovedManagerUntilItIsInRaftAgain() {
+    void pausesNodeWithWriterUntilItsRemovedManagerIsBackInRaft() {
         host.builder.receiveReports(new ManagerReportBuilder(4).leader("m1").build());
         host.putNode(new NodeBuilder(4).role(NodeRole.MANAGER).build());
         assertThat(host.runSeconds(1).actionLog()).isEqualTo("pause host4");
@@ -153,12 +153,12 @@ class NodeReturnTest {
                 .inRaft(Reachability.REACHABLE, false)
                 .pausedByHoldfast()
                 .build());
-        assertThat(host.runSeconds(30).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(host.runSeconds(30).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @ParameterizedTest
     @CsvSource({"true, pause host4, pause host4; activate host4", "false, '', ''"})
-    void holdsNodeBackWhileAnEvictedWriterStops(boolean localData, String whileItRuns, String afterwards) {
+    void pausesNodeWhileAnEvictedWriterStops(boolean localData, String whileItRuns, String afterwards) {
         deploy(localData ? database() : new ServiceBuilder("db"));
         host.tasks.set(
                 1,
@@ -176,10 +176,10 @@ class NodeReturnTest {
 
     @Test
     void waitsForContainerThatSwarmHasForgotten() {
-        giveUp().tasks.removeLast();
-        assertThat(comeBack().runSeconds(10).actionLog()).isEqualTo("pause host4");
+        markDown().tasks.removeLast();
+        assertThat(returnNode().runSeconds(10).actionLog()).isEqualTo("pause host4");
         assertThat(agentReports("db").runSeconds(60).actionLog()).isEqualTo("pause host4");
-        assertThat(agentReports().runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(agentReports().runSeconds(2).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @Test
@@ -191,14 +191,14 @@ class NodeReturnTest {
                         .build())
                 .runSeconds(5);
 
-        assertThat(comeBack().runSeconds(2).actionLog()).isEqualTo("activate host4");
+        assertThat(returnNode().runSeconds(2).actionLog()).isEqualTo("activate host4");
     }
 
     @Test
     void leavesNodeWithoutLocalDataAlone() {
         deploy(new ServiceBuilder("db"));
 
-        assertThat(giveUp().runSeconds(60).actionLog()).isEmpty();
+        assertThat(markDown().runSeconds(60).actionLog()).isEmpty();
     }
 
     @ParameterizedTest
@@ -214,12 +214,12 @@ class NodeReturnTest {
     }
 
     @Test
-    void pausesSilentNodeBeforeSwarmGivesItUpAndReleasesItIfOnlyItsAgentDied() {
+    void pausesSilentNodeBeforeItIsMarkedDownAndActivatesItIfOnlyItsAgentDied() {
         agentReports("db").runSeconds(2).builder.stopReports("a4");
 
         assertThat(host.runSeconds(7).actionLog()).isEqualTo("pause host4");
         assertThat(host.runSeconds(13).actionLog()).isEqualTo("pause host4");
-        assertThat(host.runSeconds(200).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(host.runSeconds(200).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @Test
@@ -269,7 +269,7 @@ class NodeReturnTest {
                 host.otherServices.getFirst(),
                 new ServiceBuilder("job").withRestartPolicyNone().build());
         host.runSeconds(20);
-        comeBack().runSeconds(600).tasks.removeLast();
+        returnNode().runSeconds(600).tasks.removeLast();
 
         assertThat(host.runSeconds(200).actionLog()).isEqualTo("drain host4");
         assertThat(host.runSeconds(900).actionLog()).isEqualTo("drain host4; activate host4");
@@ -289,7 +289,7 @@ class NodeReturnTest {
                 .isEqualTo(
                         "a node needs to be drained, but Holdfast cannot do that safely (a drain would permanently stop job, whose restart policy is none;"
                                 + " host4 stays paused until you use docker stop on that host to stop the container of the global service that was updated during the pause)");
-        assertThat(endOldTask().runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(endOldTask().runSeconds(2).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @Test
@@ -304,17 +304,17 @@ class NodeReturnTest {
                 .isEqualTo(
                         "a node needs to be drained, but Holdfast cannot do that safely (the observe policy does not allow Holdfast to stop tasks;"
                                 + " host4 stays paused until you use docker stop on that host to stop the container of the global service that was updated during the pause)");
-        assertThat(endOldTask().runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(endOldTask().runSeconds(2).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @Test
     void journalsTheReasonOfEachHoldAndGivesItADeadlineOnceTheNodeIsBack() {
-        giveUp();
+        markDown();
         assertThat(host.executed).map(Plan.Act::reason).containsExactly(Reason.NODE_MAY_BE_DOWN);
         assertThat(holdsOfHost4())
                 .containsExactly(new Hold(HoldReason.NODE_MAY_BE_DOWN, Availability.PAUSE, Optional.empty()));
 
-        Timestamp deadline = comeBack().builder.world().now().plus(Duration.ofMinutes(5));
+        Timestamp deadline = returnNode().builder.world().now().plus(Duration.ofMinutes(5));
         host.runSeconds(10);
         assertThat(holdsOfHost4())
                 .containsExactly(new Hold(HoldReason.OLD_TASKS_RUNNING, Availability.PAUSE, Optional.of(deadline)));
@@ -330,7 +330,7 @@ class NodeReturnTest {
         host.putNode(new NodeBuilder(5).drainedByHoldfast().build()).actionResult = Result.FAILURE;
         host.runSeconds(30).actionResult = Result.SUCCESS;
 
-        assertThat(giveUp().actionLog()).endsWith("activate host5; pause host4");
+        assertThat(markDown().actionLog()).endsWith("activate host5; pause host4");
     }
 
     @Test
@@ -348,43 +348,43 @@ class NodeReturnTest {
         host.switchToObserveMode()
                 .putNode(new NodeBuilder(5).drainedByHoldfast().build());
 
-        assertThat(giveUp().runSeconds(5).actionLog()).isEqualTo("activate host5");
+        assertThat(markDown().runSeconds(5).actionLog()).isEqualTo("activate host5");
     }
 
     @ParameterizedTest
     @CsvSource({"1, false", ServiceBuilder.GLOBAL + ", true"})
-    void doesNotDrainForAnUpdateThatKeepsItsOwnOrder(int replicas, boolean startFirst) {
+    void doesNotDrainForAnUpdateOfAReplicatedOrStartFirstService(int replicas, boolean startFirst) {
         ServiceBuilder service = database().replicas(replicas);
         deploy(startFirst ? service.startFirst() : service);
         updateDuringPause();
 
-        assertThat(host.runSeconds(120).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(host.runSeconds(120).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @Test
     void activatesWorkerThatGossipsFromAnotherAddressAtOnce() {
         host.reachableNodes = Set.of("m2", "m3", "m4");
         host.gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4");
-        giveUp();
+        markDown();
         endOldTask();
         agentReports();
 
         // The agent reports the advertised address, 10.0.0.4. The leader lists the source address of the session.
         host.putNode(new NodeBuilder(4).address("10.0.0.44").pausedByHoldfast().build());
-        assertThat(host.runSeconds(2).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(host.runSeconds(2).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @Test
     void neverAsksForARestartOfANodeWhoseGossipPortIsBlocked() {
-        giveUp().gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
+        markDown().gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
         endOldTask();
         agentReports();
-        comeBack();
+        returnNode();
 
         for (int second = 0; second < 7; second++) {
             assertThat(nodesToldToRestart(host.runSeconds(1))).isEmpty();
         }
-        assertThat(host.actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(host.actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @Test
@@ -415,7 +415,7 @@ class NodeReturnTest {
     }
 
     @Test
-    void ignoresAgentThatSaidGoodbye() {
+    void ignoresAgentThatAnnouncedItsShutdown() {
         agentReports("db").runSeconds(2).builder.stopReports("a4").receiveShutdown("a4");
 
         assertThat(host.runSeconds(60).actionLog()).isEmpty();
@@ -481,7 +481,7 @@ class NodeReturnTest {
     void onlyWarnsInObserveMode() {
         host.switchToObserveMode();
 
-        assertThat(giveUp().runSeconds(30).actionLog()).isEmpty();
+        assertThat(markDown().runSeconds(30).actionLog()).isEmpty();
         assertThat(findings(FindingCode.NODE_RETURN_UNPROTECTED))
                 .map(Finding::text)
                 .containsExactly(
@@ -489,21 +489,21 @@ class NodeReturnTest {
     }
 
     @Test
-    void holdsNodeBackUntilItIsInTheGossip() {
+    void keepsNodePausedUntilItJoinsTheGossip() {
         host.reachableNodes = Set.of("m2", "m3", "m4");
-        giveUp().gossipPeers = Set.of("10.0.0.1");
+        markDown().gossipPeers = Set.of("10.0.0.1");
         endOldTask();
         agentReports();
 
-        assertThat(comeBack().runSeconds(60).actionLog()).isEqualTo("pause host4");
+        assertThat(returnNode().runSeconds(60).actionLog()).isEqualTo("pause host4");
         assertThat(nodesToldToRestart(host)).containsExactly("m4");
         host.gossipPeers = Set.of("10.0.0.1", "10.0.0.4");
-        assertThat(host.runSeconds(1).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(host.runSeconds(1).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @ParameterizedTest
     @CsvSource({"2, false, restart-docker", "2, true, ''", "4, false, ''"})
-    void restartsOnceWhileAManagerHoldsItBackAndNoTaskRuns(int sender, boolean taskRuns, String actions) {
+    void restartsDockerOnceIfClearedByAManagerAndNoTaskRuns(int sender, boolean taskRuns, String actions) {
         host.putNode(NodeBuilder.worker(4)).gossipPeers = Set.of("10.0.0.1");
         host.builder.stub(
                 new Query.ListTaskContainers(),
@@ -668,14 +668,14 @@ class NodeReturnTest {
     }
 
     private void returnWithPendingTask() {
-        giveUp().tasks
+        markDown().tasks
                 .add(new TaskBuilder("next", "db")
                         .nodeId(null)
                         .state(TaskState.PENDING)
                         .updatedAt(host.now())
                         .build());
         endOldTask().runSeconds(60);
-        comeBack().runSeconds(5);
+        returnNode().runSeconds(5);
     }
 
     @Test
@@ -696,11 +696,11 @@ class NodeReturnTest {
         assertThat(nextOperation()).isEqualTo(new Operation.Requeue("db", false));
 
         host.otherServices = List.of(database().build());
-        assertThat(host.runSeconds(300).actionLog()).isEqualTo(HELD_AND_RELEASED + "; requeue db; requeue db");
+        assertThat(host.runSeconds(300).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED + "; requeue db; requeue db");
     }
 
     @Test
-    void pausesEarlyForTiedServiceBesideAnUntiedOne() {
+    void pausesEarlyForPinnedServiceBesideAnUnpinnedOne() {
         host.tasks.add(new TaskBuilder("other", "cache").nodeId("m4").build());
         host.otherServices = List.of(
                 database().build(), new ServiceBuilder("cache").withLocalData().build());
@@ -711,13 +711,13 @@ class NodeReturnTest {
 
     @Test
     void raisesNoErrorForTaskThatWaitsForItsPredecessor() {
-        giveUp().tasks
+        markDown().tasks
                 .add(new TaskBuilder("next", "db")
                         .nodeId(null)
                         .state(TaskState.PENDING)
                         .build());
 
-        assertThat(comeBack().runSeconds(120).health().describeMissingTasks())
+        assertThat(returnNode().runSeconds(120).health().describeMissingTasks())
                 .containsExactly("db will start when host4 accepts tasks again");
         assertThat(findings(FindingCode.SERVICE_DEGRADED)).isEmpty();
     }
@@ -727,16 +727,16 @@ class NodeReturnTest {
         deploy(database().constraints("node.labels.gpu==yes"));
         returnWithPendingTask();
 
-        assertThat(host.runSeconds(100).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(host.runSeconds(100).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @Test
-    void onlyNamesTheCureIfItWouldResumeAPausedUpdate() {
+    void onlyRecommendsTheFixIfItWouldResumeAPausedUpdate() {
         host.tasks.add(new TaskBuilder("other", "db").slot(2).build());
         deploy(database().replicas(2).constraints().updating());
         returnWithPendingTask();
 
-        assertThat(host.runSeconds(100).actionLog()).isEqualTo(HELD_AND_RELEASED);
+        assertThat(host.runSeconds(100).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
         assertThat(findings(FindingCode.SERVICE_DEGRADED))
                 .flatMap(Finding::remedy)
                 .containsExactly("sudo docker service update --force db");
@@ -744,7 +744,7 @@ class NodeReturnTest {
 
     @ParameterizedTest
     @CsvSource({"false, start-service db", "true, ''"})
-    void restartsServiceWhoseNameIsLostOrNamesTheCure(boolean observe, String actions) {
+    void restartsServiceWhoseDnsNameIsLostOrRecommendsTheFix(boolean observe, String actions) {
         if (observe) {
             host.switchToObserveMode();
         }

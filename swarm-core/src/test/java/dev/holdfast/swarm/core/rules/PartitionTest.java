@@ -116,7 +116,7 @@ class PartitionTest {
 
     @Test
     void warnsThatChangesMayBeDroppedWhileRivalExists() {
-        splitNetwork();
+        partitionNetwork();
         assertThat(PartitionFindings.of(builder.becomeMaster().world())).isEmpty();
         runSeconds(400);
         assertThat(hasRival()).isTrue();
@@ -127,7 +127,7 @@ class PartitionTest {
     }
 
     /** Runs the healthy cluster briefly, and then cuts m1 off from the gateway and from m2. */
-    private void splitNetwork() {
+    private void partitionNetwork() {
         runHealthyCluster();
         reachableWitnesses.remove(GATEWAY);
         m2PortOpen = false;
@@ -142,7 +142,7 @@ class PartitionTest {
 
     @Test
     void treatsManagerLostWithWitnessAsRivalUntilItFollowsLeader() {
-        splitNetwork();
+        partitionNetwork();
         runSeconds(WITNESS_TIMEOUT_SECONDS);
         assertThat(hasRival()).isFalse();
 
@@ -161,7 +161,7 @@ class PartitionTest {
 
     @Test
     void dropsRivalThatStaysUnreachableAfterWitnessReturns() {
-        splitNetwork();
+        partitionNetwork();
         runSeconds(TEN_MINUTES);
         assertThat(hasRival()).isTrue();
 
@@ -176,7 +176,7 @@ class PartitionTest {
     /** On a link with heavy packet loss, the host of m2 responds now and then, but connections to its manager fail. */
     @Test
     void keepsRivalBehindLossyLink() {
-        splitNetwork();
+        partitionNetwork();
         runSeconds(TEN_MINUTES);
         assertThat(hasRival()).isTrue();
 
@@ -195,7 +195,7 @@ class PartitionTest {
 
     @Test
     void dropsRivalThatReturnsBeforeWitness() {
-        splitNetwork();
+        partitionNetwork();
         runSeconds(ONE_MINUTE);
         assertThat(hasRival()).isTrue();
 
@@ -216,7 +216,7 @@ class PartitionTest {
     @Test
     void findsNoRivalWhileOneWitnessIsReachable() {
         witnesses = List.of(GATEWAY, SWITCH);
-        splitNetwork();
+        partitionNetwork();
         runSeconds(TEN_MINUTES);
         assertThat(hasRival()).isFalse();
     }
@@ -224,7 +224,7 @@ class PartitionTest {
     @Test
     void ignoresWitnessThatNeverResponded() {
         reachableWitnesses.clear();
-        splitNetwork();
+        partitionNetwork();
         runSeconds(TEN_MINUTES);
         assertThat(hasRival()).isFalse();
     }
@@ -244,7 +244,7 @@ class PartitionTest {
                 /* needsRestart= */ false);
         builder.receiveReports(new AgentReport(
                 usual.agent(), usual.master(), usual.swarm(), usual.containers(), healing, usual.serving()));
-        splitNetwork();
+        partitionNetwork();
         builder.stopReports(usual.agent());
         runSeconds(ONE_MINUTE);
 
@@ -255,7 +255,7 @@ class PartitionTest {
     @ParameterizedTest
     @EnumSource(names = "GUARDED", mode = EnumSource.Mode.EXCLUDE)
     void detectsRivalOnlyInGuardedModeButKeepsItInAnyMode(HealMode otherMode) {
-        splitNetwork();
+        partitionNetwork();
         mode = otherMode;
         runSeconds(ONE_MINUTE);
         assertThat(hasRival()).isFalse();
@@ -270,8 +270,8 @@ class PartitionTest {
     }
 
     @Test
-    void ignoresWitnessAddedDuringSplit() {
-        splitNetwork();
+    void ignoresWitnessAddedDuringPartition() {
+        partitionNetwork();
         runSeconds(ONE_MINUTE);
         assertThat(hasRival()).isTrue();
 
@@ -288,7 +288,7 @@ class PartitionTest {
     @Test
     void ignoresWitnessReplyBeforeNodeAddressIsKnown() {
         dockerRuns = false;
-        splitNetwork();
+        partitionNetwork();
         dockerRuns = true;
         runSeconds(TEN_MINUTES);
         assertThat(hasRival()).isFalse();
@@ -296,7 +296,7 @@ class PartitionTest {
 
     @Test
     void detectsRivalAtStartupBeforeDockerResponds() {
-        splitNetwork();
+        partitionNetwork();
         dockerRuns = false;
         builder.restartAgent();
         runSeconds(1);
@@ -305,7 +305,7 @@ class PartitionTest {
 
     @Test
     void dropsRivalThatWasDemoted() {
-        splitNetwork();
+        partitionNetwork();
         runSeconds(ONE_MINUTE);
         assertThat(hasRival()).isTrue();
 
@@ -316,7 +316,7 @@ class PartitionTest {
 
     @Test
     void dropsRivalWhenClusterIdChanges() {
-        splitNetwork();
+        partitionNetwork();
         runSeconds(ONE_MINUTE);
         assertThat(hasRival()).isTrue();
 
@@ -327,7 +327,7 @@ class PartitionTest {
 
     @Test
     void remembersWitnessAndRivalAcrossAgentRestart() {
-        splitNetwork();
+        partitionNetwork();
         builder.restartAgent();
         runSeconds(WITNESS_TIMEOUT_SECONDS + 1);
         assertThat(hasRival()).isTrue();

@@ -91,7 +91,7 @@ class RecoveryTest {
 
     @ParameterizedTest
     @CsvSource({"first, INCOMPLETE, ''", "forced, SUCCESS, restart-docker"})
-    void settlesInterruptedForceByGossipNameOnceAllManagersAreBack(String name, Result result, String actions) {
+    void infersResultOfInterruptedForceFromGossipNameOnceAllManagersAreBack(String name, Result result, String actions) {
         host.recordForce(Result.UNKNOWN, Duration.ZERO).builder.restartAgent();
         host.gossipName = name;
 
@@ -277,7 +277,7 @@ class RecoveryTest {
     }
 
     @Test
-    void startsContainerOnceThatTheRestartLeftStopped() {
+    void startsContainerThatTheRestartLeftStoppedOnlyOnce() {
         host.proxy = RecoveryFixture.proxyContainer(/* running= */ true, /* startedAt= */ Instant.EPOCH);
         host.force().runSeconds(SECONDS_INCLUDING_RESTART);
 
@@ -287,7 +287,7 @@ class RecoveryTest {
     }
 
     @Test
-    void stopsContainerOnceThatTheRestartStarted() {
+    void stopsContainerThatTheRestartStartedOnlyOnce() {
         host.proxy = RecoveryFixture.proxyContainer(/* running= */ false, /* startedAt= */ Instant.EPOCH);
         host.force().runSeconds(SECONDS_INCLUDING_RESTART);
 
@@ -394,13 +394,13 @@ class RecoveryTest {
 
     @ParameterizedTest
     @CsvSource({"1680, nothing-to-do nothing-to-repair", "40, wait grace"})
-    void blamesMissingHealerOnlyOnForceSinceItWasLastInGossip(int forceAgeSeconds, String expectedPlan) {
-        ManagerReportBuilder healer = new ManagerReportBuilder(2).leader("m1");
-        host.builder.receiveReports(healer.forcedSecondsAgo(60).build());
+    void attributesGossipGapToForceOnlyIfManagerWasNotSeenSince(int forceAgeSeconds, String expectedPlan) {
+        ManagerReportBuilder recoveringManager = new ManagerReportBuilder(2).leader("m1");
+        host.builder.receiveReports(recoveringManager.forcedSecondsAgo(60).build());
         host.runSeconds(1).builder.advanceClock(Duration.ofMinutes(27));
 
         host.gossipPeers = Set.of("10.0.0.1", "10.0.0.3");
-        host.builder.receiveReports(healer.forcedSecondsAgo(forceAgeSeconds).build());
+        host.builder.receiveReports(recoveringManager.forcedSecondsAgo(forceAgeSeconds).build());
 
         assertThat(host.runSeconds(5).plan(Rules.REJOIN_GOSSIP)).isEqualTo(expectedPlan);
     }

@@ -67,7 +67,7 @@ class ServiceFindingsTest {
     }
 
     @Test
-    void namesTheCureForAPortThatStaysAllocated() {
+    void recommendsDockerRestartForAPortThatStaysAllocated() {
         scaleWebToTwoReplicas();
         host.tasks.add(new TaskBuilder("f", "web")
                 .slot(2)
