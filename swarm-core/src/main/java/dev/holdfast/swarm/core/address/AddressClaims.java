@@ -23,19 +23,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Works out, for one round of {@link AddressPolicy}, which local containers claim a virtual address and how
- * ready they are. A container claims an address with the label {@code holdfast.address}. Every such container counts,
- * whichever service it belongs to.
+ * Works out, for one round of {@link AddressPolicy}, which local containers claim a VIP and how ready they are. A
+ * container claims a VIP with the label {@code holdfast.address}. Every such container counts, whichever service it
+ * belongs to.
  */
 final class AddressClaims {
-    /** How long after the end of the event stream an unanswered request counts as a restart of Docker. */
+    /**
+     * How long a request may go unanswered after Docker's event stream has ended, before Docker counts as restarting.
+     */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(1500);
 
     /** The local containers with the label; the last known ones while Docker does not respond. */
     private final List<Claimant> containers;
 
     private final boolean dockerResponds;
-    /** The ids of the tasks that are about to stop, according to the leader's task list or a peer's warning. */
+    /** The IDs of the tasks that are about to stop, according to the leader's task list or a peer's warning. */
     private final Set<String> stoppingTaskIds = new HashSet<>();
 
     AddressClaims(World world) {
@@ -72,7 +74,7 @@ final class AddressClaims {
         return world.workload().stream().flatMap(workload -> workload.services().stream());
     }
 
-    /** Returns the running tasks that claim an address and that the leader has decided to stop. */
+    /** Returns the running tasks that claim a VIP and that the leader has decided to stop. */
     static List<SwarmTask> findStoppingTasks(World world) {
         Set<String> claimingServiceIds = services(world)
                 .filter(service -> service.addressLabel().isPresent())
@@ -94,7 +96,7 @@ final class AddressClaims {
         return containers;
     }
 
-    /** Returns the claims of this host's containers on the router's address. */
+    /** Returns the claims of this host's containers on the router's VIP. */
     List<Claim> localClaims(Router router) {
         return claimingContainers(router)
                 .map(container -> new Claim(
@@ -118,7 +120,7 @@ final class AddressClaims {
 
     private Stream<Claimant> claimingContainers(Router router) {
         if (router.kind() == Kind.CONFIGURED) {
-            // Containers may not claim an address that only comes from the configuration file.
+            // Containers may not claim a VIP that only comes from the configuration file.
             return Stream.empty();
         }
         // A label that a container inherits from its image is not a claim.

@@ -30,9 +30,9 @@ import java.util.SortedMap;
 import java.util.stream.Collectors;
 
 /**
- * Rates how well this host can serve each virtual address, so that VRRP moves an address to a host where clients get
- * an answer. The rating depends on the containers that claim the address ({@link AddressClaims}), on the overlay
- * networks ({@link OverlayRanking}), and on the published ports ({@link PortRanking}).
+ * Rates how well this host can serve each VIP, so that VRRP moves a VIP to a host that answers its clients. The rating
+ * depends on the containers that claim the VIP ({@link AddressClaims}), on the overlay networks
+ * ({@link OverlayRanking}), and on the published ports ({@link PortRanking}).
  *
  * <p>The reconciler evaluates the policy in every round. The policy changes nothing in Docker, so it also works on
  * workers and without a quorum.
@@ -42,25 +42,26 @@ import java.util.stream.Collectors;
  * <ul>
  *   <li>{@code FIT}: the host takes part in the VRRP election as usual.
  *   <li>{@code UNPROVEN}: its ports have not been confirmed yet, so it does not preempt the MASTER.
- *   <li>{@code OUTDONE}: it gets the lowest priority, and holds the address only as a last resort.
- *   <li>{@code UNFIT}: it must not hold the address.
+ *   <li>{@code OUTDONE}: it gets the lowest priority, and owns the VIP only as a last resort.
+ *   <li>{@code UNFIT}: it must not own the VIP.
  * </ul>
  *
- * <p>A {@code CONFIGURED} address comes from the configuration file, a {@code SERVICE} address exists only for
- * containers to claim, and a {@code SHARED} address is both. A {@link Router} is this host's VRRP instance for one
- * address. Its role is {@code HOLDER} while it is MASTER, and {@code OUT} while it takes no part in the election.
+ * <p>A {@code CONFIGURED} VIP comes from the configuration file, a {@code SERVICE} VIP exists only for containers to
+ * claim, and a {@code SHARED} VIP is both. A {@link Router} is this host's VRRP instance for one VIP. Its role is
+ * {@code HOLDER} while it is MASTER, and {@code OUT} while it takes no part in the election.
  */
 public final class AddressPolicy {
     /**
-     * How long the MASTER keeps an address while the last container for that address is being replaced. Releasing
-     * the address would add three seconds for a new election.
+     * How long the MASTER keeps a VIP while the last container for that VIP is being replaced. Releasing the VIP would
+     * add three seconds for a new election.
      */
     private static final Duration REPLACEMENT_TIMEOUT = Duration.ofSeconds(5);
 
+    /** How long a peer's agent is assumed to be restarting after it has announced its shutdown. */
     private static final Duration AGENT_RESTART_TIME = Duration.ofSeconds(30);
 
-    /** Minimum time between hand-overs, long enough for a hand-over to show up in the peers' reports. */
-    private static final Duration HAND_OVER_INTERVAL = Duration.ofSeconds(5);
+    /** Minimum time between handovers, long enough for a handover to show up in the peers' reports. */
+    private static final Duration HANDOVER_INTERVAL = Duration.ofSeconds(5);
 
     /** How long Docker is polled more often after a node event. */
     private static final Duration FAST_POLL_WINDOW = Duration.ofSeconds(10);
@@ -79,12 +80,15 @@ public final class AddressPolicy {
         this.ports = new PortRanking(world, probedPeers(world));
     }
 
-    /** Returns this host's rating for each address, and the report to send to its peers. */
+    /** Returns this host's rating for each VIP, and the report to send to its peers. */
     public static AddressTracking evaluate(World world) {
         return isAgentRegistered(world) ? new AddressPolicy(world).evaluate() : world.addressTracking();
     }
 
-    /** Returns the addresses that this host holds, and whose ports answer on no host that would take them over. */
+    /**
+     * Returns the VIPs that this host owns and that no possible successor could serve as well, because the successors
+     * lack a container or an open port.
+     */
     public static List<String> servedOnlyHere(World world) {
         return world.addressTracking().routers().stream()
                 .filter(router -> router.role() == ElectionRole.HOLDER
@@ -106,7 +110,9 @@ public final class AddressPolicy {
                                 : ports.hasBetterPortsThan(peer.getKey(), router, clusterPorts));
     }
 
-    /** Returns whether the agent has registered its name and its VRRP routers, which it does shortly after it starts. */
+    /**
+     * Returns whether the agent has registered its name and its VRRP routers, which it does shortly after it starts.
+     */
     private static boolean isAgentRegistered(World world) {
         return world.addressTracking().agentName().isPresent();
     }
@@ -127,8 +133,9 @@ public final class AddressPolicy {
     }
 
     /**
-     * Adds the peers whose agent may be restarting, as hosts outside the election. Their ports stay known, so the only
-     * host with a web server gets the address back with its first report.
+     * Returns the peers whose ports are probed. Besides the reporting peers, these include the peers whose agent may be
+     * restarting, which are listed as taking no part in the election. Because their ports are still probed, a host that
+     * runs the only web server gets the VIP back as soon as its agent reports again.
      */
     private static SortedMap<String, AddressReport> probedPeers(World world) {
         SortedMap<String, AddressReport> peers = Measurements.peerReports(world);
@@ -181,10 +188,10 @@ public final class AddressPolicy {
     }
 
     /**
-     * The rating of this host for one address.
+     * The rating of this host for one VIP.
      *
      * @param explanation the cause of the rating, for users
-     * @param handOver whether this host should hand the address over if it is the MASTER
+     * @param handOver whether this host should hand the VIP over if it is the MASTER
      */
     private record Verdict(Fitness fitness, String explanation, boolean handOver) {}
 
@@ -204,9 +211,9 @@ public final class AddressPolicy {
                 .or(() -> rateByGossip(router))
                 .or(() -> rateByOverlayPackets(router, relevantPorts.orElse(List.of()), lastClaimed.isPresent()))
                 .orElseGet(() -> rateByPorts(router, portStatus));
-        // The agent starts a hand-over whenever lastHandOver changes.
+        // The agent starts a handover whenever lastHandOver changes.
         Optional<Timestamp> lastHandOver = previousAssessment.lastHandOver();
-        if (isHandOverDue(router, verdict, previousAssessment)) {
+        if (isHandoverDue(router, verdict, previousAssessment)) {
             lastHandOver = Optional.of(world.now());
         }
         return new Assessment(verdict.fitness(), verdict.explanation(), lastHandOver, lastClaimed, portStatus);
@@ -217,37 +224,37 @@ public final class AddressPolicy {
                 && peers.values().stream().anyMatch(peer -> peer.claimStateFor(router.address()) != State.DOWN);
     }
 
-    private boolean isHandOverDue(Router router, Verdict verdict, Assessment previous) {
+    private boolean isHandoverDue(Router router, Verdict verdict, Assessment previous) {
         if (!verdict.handOver() || router.role() != ElectionRole.HOLDER) {
             return false;
         }
         boolean fitnessChanged = verdict.fitness() != previous.fitness();
         boolean handedOverRecently = previous.lastHandOver().isPresent()
-                && previous.lastHandOver().get().isYoungerThan(HAND_OVER_INTERVAL, world.now());
+                && previous.lastHandOver().get().isYoungerThan(HANDOVER_INTERVAL, world.now());
         return fitnessChanged || !handedOverRecently;
     }
 
     /**
-     * Rates this host by the state of its container. A container that runs but is not ready loses the address only
-     * to a better container. Returns empty if the container gives no reason to lower the rating.
+     * Rates this host by the state of its container. A container that runs but is not ready loses the VIP only to a
+     * better container. Returns empty if the container gives no reason to lower the rating.
      */
     private Optional<Verdict> rateByContainers(
             Router router,
             State state,
             List<Integer> claimedPorts,
-            boolean claimedLately,
+            boolean recentlyClaimed,
             Assessment previousAssessment) {
         if (router.kind() == Kind.CONFIGURED || state == State.READY) {
             return Optional.empty();
         }
-        // A SHARED address is also configured, so it must keep a MASTER even if no container runs.
+        // A SHARED VIP also comes from the configuration file, so it must keep a MASTER even if no container runs.
         boolean needsContainer = router.kind() != Kind.SHARED;
-        if (needsContainer && state == State.DOWN && !(claimedLately && hasNoSuccessor(router))) {
+        if (needsContainer && state == State.DOWN && !(recentlyClaimed && hasNoSuccessor(router))) {
             return Optional.of(new Verdict(Fitness.UNFIT, describe(state), /* handOver= */ false));
         }
         if (needsContainer && (state == State.DOWN || peers.isEmpty())) {
-            // No successor is known, but a host whose reports are missing may be one. So this host offers the address
-            // once, when it stops being fit, and leaves it to VRRP to find a successor.
+            // No successor is known, but a host whose reports are missing may be one. So this host offers the VIP once,
+            // when it stops being FIT, and leaves it to VRRP to find a successor.
             boolean wasFit = previousAssessment.fitness() == Fitness.FIT;
             return Optional.of(new Verdict(Fitness.OUTDONE, describe(state), /* handOver= */ wasFit));
         }
@@ -259,7 +266,7 @@ public final class AddressPolicy {
         return Optional.empty();
     }
 
-    /** Returns whether a peer that could take the address has a better container, and ports that are no worse. */
+    /** Returns whether a peer that could take the VIP has a better container, and ports that are no worse. */
     private boolean hasBetterPeer(Router router, State localState, List<Integer> claimedPorts) {
         return peers.entrySet().stream()
                 .anyMatch(
@@ -269,10 +276,9 @@ public final class AddressPolicy {
     }
 
     /**
-     * Lowers the rating of a node that a forced new cluster has cut off from the overlay networks. A proxy on such a
-     * node still accepts connections, but cannot reach the restarted services.
-     * The rating drops only once the healer (the host that forced) could take the address, with ports that are no
-     * worse.
+     * Lowers the rating of a node that a forced recovery on another host has isolated from the overlay networks. A
+     * proxy on such a node still accepts connections, but cannot reach the restarted services. The rating drops only
+     * once the recovering manager could take over the VIP, with ports that are no worse.
      */
     private Optional<Verdict> rateByGossip(Router router) {
         List<Integer> clusterPorts = ports.clusterPorts().orElse(List.of());
@@ -290,8 +296,9 @@ public final class AddressPolicy {
     }
 
     /**
-     * Lowers the rating of a host that loses overlay packets, if a peer with a better overlay could take the address,
-     * with ports that are no worse. Without ports or claims to compare, nothing shows that the peer would serve.
+     * Lowers the rating of a host that loses overlay packets, provided that a peer with a healthier overlay network
+     * could take over the VIP, with ports that are no worse. If there are no ports or claims to compare, the rating
+     * stays, because there is no evidence that the peer would serve clients any better.
      */
     private Optional<Verdict> rateByOverlayPackets(Router router, List<Integer> relevantPorts, boolean claimed) {
         boolean outdone = world.addressTracking().report().overlayProbes().containsValue(OverlayOutcome.LOST)
@@ -311,7 +318,7 @@ public final class AddressPolicy {
                 : Optional.empty();
     }
 
-    /** Returns whether this host is MASTER, and no other host could take the address. */
+    /** Returns whether this host is MASTER, and no other host could take the VIP. */
     private boolean hasNoSuccessor(Router router) {
         return router.role() == ElectionRole.HOLDER
                 && peers.values().stream().allMatch(peer -> peer.roleFor(router.address()) == ElectionRole.OUT);

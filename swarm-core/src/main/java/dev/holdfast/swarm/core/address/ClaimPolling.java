@@ -15,9 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Decides how often Docker is polled for the containers that claim a virtual address with the label {@code
- * holdfast.address}, and warns peers whose containers are about to stop. Polling is fast while tasks are changing, so
- * that the address can move before its container stops. {@link AddressClaims} evaluates the results.
+ * Decides how often Docker is polled for the containers that claim a VIP with the label {@code holdfast.address}, and
+ * warns peers whose containers are about to stop. Polling is fast while tasks are changing, so that the VIP can move
+ * before its container stops. {@link AddressClaims} evaluates the results.
  */
 final class ClaimPolling {
     /** Docker's events trigger a poll on every change, so this interval only covers missed events. */
@@ -26,8 +26,9 @@ final class ClaimPolling {
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * Poll interval while tasks are changing. A task on an overlay network gets its stop signal two seconds after
-     * the leader has decided to stop it, and Docker emits no event for that decision.
+     * Poll interval while tasks are changing. A task on an overlay network gets its stop signal two seconds after the
+     * leader has decided to stop it ({@code defaultGossipConvergeDelay} in Moby), and Docker emits no event for that
+     * decision.
      */
     private static final Duration FAST_POLL_INTERVAL = Duration.ofMillis(400);
 
@@ -64,7 +65,7 @@ final class ClaimPolling {
         return world.successfulResult(new Query.ListClaimants()).isEmpty() ? RETRY_INTERVAL : IDLE_POLL_INTERVAL;
     }
 
-    /** Returns whether the leader may be about to stop tasks of a service that an address follows. */
+    /** Returns whether the leader may be about to stop tasks of a service that a VIP follows. */
     private static boolean mayBeStoppingTasks(World world) {
         boolean recentEvent = hasRecentEvent(world, Query.EventType.SERVICE, FAST_POLL_WINDOW)
                 || hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW);

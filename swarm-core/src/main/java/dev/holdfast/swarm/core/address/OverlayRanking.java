@@ -15,12 +15,17 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Compares this host with its peers by the overlay packets that get through, for one round of {@link AddressPolicy}.
- * A lost packet does not show which end is at fault, but a host that drops them has more dead links than the others.
+ * Compares this host with its peers by how well their overlay traffic gets through, for one round of
+ * {@link AddressPolicy}. Each pair of hosts exchanges test packets, and the link between them is dead if the packets
+ * are lost. A single dead link does not show which end is at fault, but a host that drops overlay packets has more dead
+ * links than the other hosts.
  */
 final class OverlayRanking {
 
-    /** With the confirmation by the other host, a fault is known within a minute. */
+    /**
+     * The normal probe interval. It is short enough to detect a fault within a minute, including the confirmation by
+     * the other host.
+     */
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(45);
 
     /** Probe interval while a link is dead or lacks a result. */
@@ -41,7 +46,7 @@ final class OverlayRanking {
         return Optional.of(new PollRequest(new Query.ProbeOverlay(), inDoubt ? FAST_PROBE_INTERVAL : PROBE_INTERVAL));
     }
 
-    /** Returns the results to report, by agent name. A test that a busy peer has missed leaves the last result. */
+    /** Returns the results to report, by agent name. If a busy peer has missed a test, its previous result is kept. */
     static Map<String, OverlayOutcome> localResults(World world) {
         AddressTracking local = world.addressTracking();
         boolean inSwarm =
@@ -61,15 +66,18 @@ final class OverlayRanking {
         return Collections.unmodifiableMap(results);
     }
 
-    /** Returns whether the peer has fewer dead links than this host, whatever its pending links turn out to be. */
+    /**
+     * Returns whether the peer has fewer dead links than this host, even if all of its pending links turn out to be
+     * dead.
+     */
     static boolean isBetterThanThisHost(String peer, World world) {
-        int deadHere = Collections.frequency(
+        int localDeadLinks = Collections.frequency(
                 linksOf(world.addressTracking().agentName().orElseThrow(), world), OverlayOutcome.LOST);
-        Collection<OverlayOutcome> there = linksOf(peer, world);
-        return there.contains(OverlayOutcome.ARRIVES)
-                && Collections.frequency(there, OverlayOutcome.LOST)
-                                + Collections.frequency(there, OverlayOutcome.PENDING)
-                        < deadHere;
+        Collection<OverlayOutcome> peerLinks = linksOf(peer, world);
+        return peerLinks.contains(OverlayOutcome.ARRIVES)
+                && Collections.frequency(peerLinks, OverlayOutcome.LOST)
+                                + Collections.frequency(peerLinks, OverlayOutcome.PENDING)
+                        < localDeadLinks;
     }
 
     private static Collection<OverlayOutcome> linksOf(String host, World world) {

@@ -30,20 +30,22 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Compares this host with its peers by which published ports answer, for one round of {@link AddressPolicy}. Of two
- * hosts, the better host is the one that answers on the lowest port on which they differ. Each host is probed by two
- * peers, because a port with broken forwarding still answers connections from its own host. See {@link Measurements}.
+ * Compares this host with its peers by which published ports answer, for one round of {@link AddressPolicy}. If two
+ * hosts differ, the lowest port on which they differ decides: the host that answers on it is the better one. Each host
+ * is probed by two peers, because a port with broken forwarding still answers connections from its own host. See
+ * {@link Measurements}.
  *
- * <p>Each round finds this host {@code BEHIND} a peer, {@code LEVEL} with all peers, or {@code UNKNOWN} for lack of
- * probe results. The {@link PortStatus} carries that comparison to the next round. Only after the comparison has been
- * stable for its delay does it change the two values that the rating depends on: {@code missingPorts}, and {@code
- * proven}, which means that the host has been without missing ports at least once.
+ * <p>In each round, this host is {@code BEHIND} a peer, {@code LEVEL} with all peers, or {@code UNKNOWN} because probe
+ * results are missing. The {@link PortStatus} carries that comparison to the next round, so that it can be debounced.
+ * The rating depends on two values, which change only after the comparison has been stable for a delay:
+ * {@code missingPorts}, the ports that fail here but work on a better peer, and {@code proven}, which is true once the
+ * host has had no missing ports.
  */
 final class PortRanking {
     private static final int PROBERS_PER_HOST = 2;
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
 
-    /** Probe interval while this host is about to lose an address, so that the decision uses fresh results. */
+    /** Probe interval while this host is about to lose a VIP, so that the decision uses fresh results. */
     private static final Duration FAST_PROBE_INTERVAL = Duration.ofMillis(200);
 
     /**
@@ -53,8 +55,7 @@ final class PortRanking {
     private static final Duration DOWNGRADE_DELAY = Duration.ofMillis(1500);
 
     /**
-     * How long the ports must answer before the rating recovers, so that a crash loop does not make the address
-     * flap.
+     * How long the ports must answer before the rating recovers, so that a crash loop does not make the VIP flap.
      */
     private static final Duration RECOVERY_DELAY = Duration.ofSeconds(30);
 
@@ -120,7 +121,7 @@ final class PortRanking {
                 others, targets(local.report(), ownPorts).toList(), meshPorts);
     }
 
-    /** Returns a host's addresses in the networks of the virtual addresses, which is where clients connect. */
+    /** Returns a host's addresses in the networks of the VIPs, which is where clients connect. */
     private static Stream<Target> targets(AddressReport host, List<Integer> clusterPorts) {
         Set<Integer> ports = new TreeSet<>(clusterPorts);
         ports.addAll(AddressReport.limitPorts(host.claims().stream().flatMap(claim -> claim.ports().stream())));
@@ -136,7 +137,7 @@ final class PortRanking {
         return paths;
     }
 
-    /** Returns the ports that count for an address that no container claims, if they are known. */
+    /** Returns the ports that count for a VIP that no container claims, if they are known. */
     Optional<List<Integer>> clusterPorts() {
         return paths.map(ClientPaths::ports);
     }
@@ -145,7 +146,10 @@ final class PortRanking {
         return localResults;
     }
 
-    /** A host counts as worse until a comparison shows otherwise, so its first downgrade needs no further delay. */
+    /**
+     * Returns the status of a host that has not been compared yet. Such a host counts as worse than its peers from the
+     * start, so that its first downgrade is not delayed any further.
+     */
     static PortStatus initialState(Timestamp now) {
         return new PortStatus(
                 PortComparison.UNKNOWN,
@@ -156,7 +160,7 @@ final class PortRanking {
     }
 
     /**
-     * Compares this host with the peers that could hold the router's address, and debounces the result.
+     * Compares this host with the peers that could own the router's VIP, and debounces the result.
      *
      * @param ports the ports that matter for the address in ascending order, if they are known
      * @param state the state of this host's container
@@ -172,7 +176,8 @@ final class PortRanking {
         List<Integer> missingPorts = findMissingPorts(router, relevantPorts);
         boolean betterThanMaster = isBetterThanMaster(router, relevantPorts, state);
         ProbedPorts local = portsOf(localName, router);
-        // A MASTER without a container is not probed at the ports of this host's container.
+        // A MASTER that has no container is not probed on the ports of this host's container, so its results are not
+        // required if this host is known to be better.
         boolean fullyProbed = ports.isPresent()
                 && local.covers(relevantPorts)
                 && (betterThanMaster
@@ -184,7 +189,8 @@ final class PortRanking {
         } else if (fullyProbed || expectsNoProbes(ports)) {
             latest = PortComparison.LEVEL;
         }
-        // A returning host often serves before it can take the address. That time counts towards the delay.
+        // A returning peer often answers on its ports before it is ready to take over the VIP. Start the downgrade
+        // delay as soon as any peer is better, so that the handover can follow without another wait.
         boolean worse =
                 peers.keySet().stream().anyMatch(peer -> portsOf(peer, router).isBetterThan(local, relevantPorts));
         // Results are missing for a moment whenever the probed ports change. That must not restart the delay.
@@ -194,7 +200,7 @@ final class PortRanking {
         return debounce(latest, missingPorts, worseSince, betterThanMaster, previous);
     }
 
-    /** Returns the ports that fail on this host, but work on a better peer that could take the address. */
+    /** Returns the ports that fail on this host, but work on a better peer that could take the VIP. */
     private List<Integer> findMissingPorts(Router router, List<Integer> ports) {
         ProbedPorts local = portsOf(localName, router);
         SortedSet<Integer> missingPorts = new TreeSet<>();
@@ -213,7 +219,7 @@ final class PortRanking {
                         || containerState.isBetterThan(reportOf(master).claimStateFor(router.address())));
     }
 
-    /** Returns the peers that are VRRP MASTER for the router's address; normally at most one. */
+    /** Returns the peers that are VRRP MASTER for the router's VIP; normally at most one. */
     private Stream<String> otherMasters(Router router) {
         return peers.keySet().stream().filter(peer -> reportOf(peer).roleFor(router.address()) == ElectionRole.HOLDER);
     }
@@ -242,7 +248,7 @@ final class PortRanking {
         Timestamp since = latest == previous.comparison() ? previous.since() : now;
         boolean stable = switch (latest) {
             case BEHIND -> worseSince.orElse(since).hasReachedAge(DOWNGRADE_DELAY, now) || isUpdatingHere(missingPorts);
-            // There is no delay after a start, or if waiting would leave the address with a worse MASTER.
+            // There is no delay after a start, or if waiting would leave the VIP with a worse MASTER.
             case LEVEL -> !previous.proven() || betterThanMaster || since.hasReachedAge(RECOVERY_DELAY, now);
             case UNKNOWN -> since.hasReachedAge(PROBE_RESULT_TIMEOUT, now);
         };
@@ -265,7 +271,10 @@ final class PortRanking {
         return updatingPorts.contains(new UpdatingPort(host, port));
     }
 
-    /** Returns whether the port belongs to a container with another address, such as a name server's web page. */
+    /**
+     * Returns whether the port belongs to a container that claims a different VIP. For example, the web interface of a
+     * DNS server with its own VIP must not be mistaken for the cluster's reverse proxy.
+     */
     private boolean servesOtherAddress(String host, int port, Router router) {
         List<String> addresses = reportOf(host).claims().stream()
                 .filter(claim -> claim.ports().contains(port))
@@ -303,21 +312,30 @@ final class PortRanking {
         return new ProbedPorts(grades);
     }
 
+    /**
+     * Grades a port that currently answers, by its recent failures. Failures that not all probing hosts saw are
+     * ignored.
+     */
     private Grade gradeOfOpen(Endpoint port) {
         return world.measurements()
                 .failuresOf(port)
                 .filter(failures -> failures.unaffected().isEmpty())
-                .map(failures -> failures.isLossy() ? Grade.LOSSY : Grade.FAILED_LATELY)
+                .map(failures -> failures.isLossy() ? Grade.LOSSY : Grade.RECENTLY_FAILED)
                 .orElse(Grade.CLEAN);
     }
 
+    /** How well a port works, from best to worst. */
     private enum Grade {
         CLEAN,
-        FAILED_LATELY,
+        RECENTLY_FAILED,
         LOSSY,
         CLOSED;
 
-        /** Losses in the mesh hit all hosts, which reach the threshold one by one. So only a clean port beats them. */
+        /**
+         * Returns whether this grade is clearly better than the other. Packet loss in the routing mesh affects all
+         * hosts, but they become {@code LOSSY} one after another. To avoid a pointless failover in the meantime, only a
+         * {@code CLEAN} port beats a {@code LOSSY} one.
+         */
         boolean beats(Grade other) {
             return other == CLOSED ? this != CLOSED : other == LOSSY && this == CLEAN;
         }

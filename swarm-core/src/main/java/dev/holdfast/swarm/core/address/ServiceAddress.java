@@ -16,16 +16,16 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The status of a virtual address that containers may claim with the label {@code holdfast.address}. The
- * findings and the metrics read this record, and {@code holdfast status --json} prints it as it is.
+ * The status of a VIP that containers may claim with the label {@code holdfast.address}. The findings and the metrics
+ * read this record, and {@code holdfast status --json} prints it as it is.
  *
- * @param address the virtual IP address
- * @param service the names of the services that claim the address, for display; empty if there is none
- * @param holders the names of the hosts that currently hold the address
+ * @param address the VIP
+ * @param service the names of the services that claim the VIP, for display; empty if there is none
+ * @param holders the names of the hosts that currently own the VIP
  * @param ready the names of the hosts that have a ready container
  */
 public record ServiceAddress(String address, Optional<String> service, List<String> holders, List<String> ready) {
-    /** Returns the status of every claimable address, based on the reports of this host and its reachable peers. */
+    /** Returns the status of every claimable VIP, based on the reports of this host and its reachable peers. */
     public static List<ServiceAddress> listAll(World world) {
         Map<String, AddressReport> reports = Measurements.reports(world);
         return world.addressTracking().routers().stream()
@@ -39,7 +39,7 @@ public record ServiceAddress(String address, Optional<String> service, List<Stri
                 .toList();
     }
 
-    /** Returns the claims that containers on any host have on the address. */
+    /** Returns the claims that containers on any host have on the VIP. */
     public static Stream<Claim> claimsOn(World world, String address) {
         return Measurements.reports(world).values().stream()
                 .flatMap(host -> host.claims().stream())

@@ -22,13 +22,20 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Reads from the Swarm's services what the hosts measure, and which ports {@link PortRanking} compares. */
+/**
+ * Determines from the Swarm's services which ports the agents probe, which of them {@link PortRanking} compares, and
+ * which of them a service update is about to interrupt.
+ */
 final class ServicePorts {
     private static final Set<Integer> WEB_PORTS = Set.of(80, 443);
 
     private ServicePorts() {}
 
-    /** Returns the paths from the freshest source. Only a manager with a leader can list the services. */
+    /**
+     * Returns the ports to probe, from the most recent source. Only a manager with a leader can list the services.
+     * Other hosts use the report of a peer that sees a leader, then their own last result, and finally any peer's
+     * report.
+     */
     static Optional<ClientPaths> paths(World world) {
         if (world.workload().isPresent()) {
             return Optional.of(read(world, world.workload().get()));
@@ -44,14 +51,15 @@ final class ServicePorts {
     }
 
     private static ClientPaths read(World world, Workload workload) {
-        List<Integer> compared = choose(world);
+        List<Integer> compared = chooseComparedPorts(world);
         List<Integer> mesh = workload.services().stream()
                 .filter(SwarmService::wantsTasks)
                 .flatMap(service -> service.ports().stream())
                 .filter(port -> port.ingress() && port.protocol().equals("tcp"))
                 .map(PublishedPort::port)
                 .toList();
-        // A firewall reload wipes the rules of all ports, so one port shows it for those that are not compared.
+        // A firewall reload removes Docker's rules for all ports at once, so probing one more ingress port is enough to
+        // detect it for the ports that are not compared.
         List<Integer> meshPorts = Stream.concat(
                         mesh.stream().filter(compared::contains), mesh.stream().min(Integer::compare).stream())
                 .toList();
@@ -60,8 +68,11 @@ final class ServicePorts {
         return new ClientPaths(compared, meshPorts, overlayPort);
     }
 
-    /** Chooses the ports of a web server. Without one, it chooses those that should answer on every node. */
-    private static List<Integer> choose(World world) {
+    /**
+     * Chooses the ports by which hosts are compared: 80 and 443 if a service publishes them, and otherwise the ports
+     * that should answer on every node.
+     */
+    private static List<Integer> chooseComparedPorts(World world) {
         List<Integer> webPorts = tcpPorts(world, (_, port) -> WEB_PORTS.contains(port.port()));
         return webPorts.isEmpty()
                 ? tcpPorts(
@@ -77,7 +88,7 @@ final class ServicePorts {
                 .map(PublishedPort::port));
     }
 
-    /** A label has no effect until its address is allowed. */
+    /** Returns whether the service claims a VIP. Its label has no effect until an operator has allowed that VIP. */
     private static boolean claimsAddress(SwarmService service, World world) {
         List<String> addresses =
                 service.addressLabel().map(Claimant::parseAddresses).orElse(List.of());
@@ -93,19 +104,23 @@ final class ServicePorts {
                 .toList();
     }
 
-    /** Returns the ports whose task an update is replacing. The leader knows that seconds before a probe does. */
+    /**
+     * Returns the host-mode ports whose task is being replaced by an update. The leader's task list shows this seconds
+     * before a probe fails.
+     */
     static List<UpdatingPort> updating(World world) {
         return AddressClaims.services(world)
                 .filter(SwarmService::updating)
                 .flatMap(service -> comparedInHostMode(service, world).stream())
                 .distinct()
-                .flatMap(port -> nodesBetweenTasks(port, world)
+                .flatMap(port -> nodesReplacingTask(port, world)
                         .flatMap(node -> Measurements.agentOn(node, world).stream())
                         .map(agent -> new UpdatingPort(agent, port.port())))
                 .toList();
     }
 
-    private static Stream<String> nodesBetweenTasks(PublishedPort port, World world) {
+    /** Returns the IDs of the nodes whose task for the port is stopping or starting, while another node serves it. */
+    private static Stream<String> nodesReplacingTask(PublishedPort port, World world) {
         Set<String> serviceIds = AddressClaims.services(world)
                 .filter(service -> service.ports().contains(port))
                 .map(SwarmService::id)
@@ -119,7 +134,7 @@ final class ServicePorts {
                 .flatMap(task -> task.nodeId().stream())
                 .collect(Collectors.toSet());
         if (servingNodes.isEmpty()) {
-            // A task that is stopping or starting is the best there is, so the probes alone decide.
+            // No node has a running task, so there is no better host to move to. Leave the decision to the probes.
             return Stream.empty();
         }
         return tasks.stream()

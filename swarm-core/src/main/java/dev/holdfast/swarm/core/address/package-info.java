@@ -1,6 +1,6 @@
 /**
- * Rates how well this host can serve each virtual address, based on its containers and published ports. VRRP
- * uses the ratings to elect the host that holds the address. The entry point is {@code AddressPolicy}.
+ * Rates how well this host can serve each virtual IP (VIP), based on its containers, its published ports and its
+ * overlay networks. VRRP uses the ratings to elect the host that owns the VIP. Start with {@code AddressPolicy}.
  */
 @NullMarked
 package dev.holdfast.swarm.core.address;

@@ -7,15 +7,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The result of choosing the {@code --advertise-addr} for a force. Holdfast validates the address first, because Docker
- * stops the node before its own validation, and a bad address then leaves the node stuck.
+ * The result of choosing the {@code --advertise-addr} for a forced recovery. Holdfast validates the address first,
+ * because Docker stops the Swarm node before it validates the request ({@code Cluster.Init} in Moby). A bad address
+ * would leave the node stopped until the daemon is restarted.
  */
 public sealed interface AdvertiseAddress {
 
     /** An address of this host that is safe to advertise. */
     record Usable(InetAddress address) implements AdvertiseAddress {}
 
-    /** No address is safe to advertise, so the force must not be sent. */
+    /** No address is safe to advertise, so the forced recovery must not be sent. */
     record Unusable(Reason reason, String detail) implements AdvertiseAddress {}
 
     /**
@@ -23,8 +24,8 @@ public sealed interface AdvertiseAddress {
      *
      * @param configured the setting {@code swarm.advertise-address}, which takes precedence
      * @param nodeAddress the address under which the Swarm lists this node
-     * @param local all addresses of this host, including virtual ones
-     * @param vips the virtual addresses, which move between hosts and must never be advertised
+     * @param local all addresses of this host, including VIPs
+     * @param vips the VIPs, which move between hosts and must never be advertised
      */
     static AdvertiseAddress choose(
             Optional<InetAddress> configured,

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.cluster;
 import java.util.function.Function;
 
 /**
- * The result of one request to the Docker API. Failures are values instead of exceptions, because healing treats
+ * The result of one request to the Docker API. Failures are values instead of exceptions, because self-healing treats
  * an error response, a timeout and a stopped daemon differently.
  *
  * @param <T> the parsed body of a successful response

@@ -22,17 +22,22 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
         TASKS,
         /** The tasks of a service keep failing, or never become healthy. */
         CRASH_LOOP,
-        /** A service publishes a port, but its tasks have completed or fit on no node. */
+        /** A service publishes a port, but its tasks have completed or cannot be scheduled on any node. */
         PORT_WITHOUT_TASK,
         /** Whether this node's overlay network responds. Without it, no name resolves and no task starts. */
         NETWORK,
-        /** Whether the overlay networks connect the nodes: their ports, their gossip and the load balancers. */
+        /** Whether the overlay networks connect the nodes, judged by their ports, the gossip and the load balancers. */
         OVERLAY,
         /** Whether a published port answers on a node that should serve it. */
         PORT,
-        /** A port refuses connections on all nodes, while its service answers on another or uses UDP. That is no fault. */
+        /**
+         * A port refuses connections on all nodes, but its service answers on another port or uses UDP. This does not
+         * count as a fault.
+         */
         UNUSED_PORT,
-        /** Whether the packets to a published port get any reply. If not, the fault is on their way to the task. */
+        /**
+         * Whether packets to a published port get any reply. If they do not, they are lost before they reach the task.
+         */
         FORWARDING,
         /** Whether a node has Docker's firewall rule for a published port. */
         RULES,
@@ -40,7 +45,7 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
         PACKETS,
         /** Whether a local container is unpaused and attached to its networks. */
         CONTAINER,
-        /** The name of a service leads to its tasks. */
+        /** Whether the name of a service resolves to its tasks. */
         SERVICE_NAME,
     }
 

@@ -6,13 +6,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A local container that claims virtual IP addresses with the label {@value #LABEL}. Holdfast moves each claimed
- * address to a host where such a container can serve it.
+ * A local container that claims VIPs with the label {@value #LABEL}. Holdfast moves each claimed VIP to a host where
+ * such a container can serve it.
  *
  * @param service the name of the container's Swarm service, or else of its Compose service or its image
- * @param taskId the Swarm task id; empty for a standalone container
- * @param label the label's raw value, a comma-separated list of addresses
- * @param inherited whether the label comes from the image, whose author must not be able to claim an address
+ * @param taskId the Swarm task ID; empty for a standalone container
+ * @param label the label's raw value, a comma-separated list of VIPs
+ * @param inherited whether the label comes from the image, whose author must not be able to claim a VIP
  * @param isolated whether clients can reach the container only through its bindings; false on the host network
  *     and the ingress network
  * @param bindings the published ports, in ascending order
@@ -28,7 +28,7 @@ public record Claimant(
     /** The container label that lists the claimed addresses. */
     public static final String LABEL = "holdfast.address";
 
-    /** How well a container can serve an address, from best to worst. */
+    /** How well a container can serve a VIP, from best to worst. */
     public enum State {
         /** The container is healthy or has no health check. */
         READY,
@@ -37,7 +37,7 @@ public record Claimant(
         UNHEALTHY,
         /** The container has received its stop signal, or Docker no longer responds. */
         STOPPING,
-        /** The container's main port is published on another address than the claimed one. */
+        /** The container's main port is published on an address other than the claimed VIP. */
         MISBOUND,
         /** The container is paused, is waiting for a restart, or does not exist. */
         DOWN;
@@ -52,7 +52,7 @@ public record Claimant(
         }
     }
 
-    /** A port that is published on one address of the host, or on the wildcard address of one IP version. */
+    /** A port that is published on a single address of the host, or on the wildcard address of one IP version. */
     public record Binding(InetAddress host, int port, boolean tcp) {
         boolean covers(InetAddress address) {
             return host.equals(address)
@@ -60,15 +60,15 @@ public record Claimant(
         }
     }
 
-    /** Returns whether clients can reach any port of the container at the address. */
+    /** Returns whether clients can reach any port of the container at the VIP. */
     public boolean isReachableAt(InetAddress address) {
         return !isolated || bindings.stream().anyMatch(binding -> binding.covers(address));
     }
 
     /**
-     * Returns the container's main port if clients cannot reach that port at the address. The main port is the
-     * lowest one that is not bound to loopback. If the container publishes any port explicitly on the address, its
-     * ports are taken as deliberate and the result is empty.
+     * Returns the container's main port if clients cannot reach that port at the VIP. The main port is the lowest one
+     * that is not bound to loopback. If the container publishes any port explicitly on the VIP, its ports are taken as
+     * deliberate and the result is empty.
      */
     public Optional<Integer> findUnreachableMainPort(InetAddress address) {
         if (bindings.stream().anyMatch(binding -> binding.host().equals(address))) {
@@ -86,8 +86,8 @@ public record Claimant(
     }
 
     /**
-     * Returns the TCP ports on the wildcard address. Other hosts can probe them even while this host does not hold
-     * the claimed address.
+     * Returns the TCP ports that are published on the wildcard address. Other hosts can probe them even while this host
+     * does not own the claimed VIP.
      */
     public List<Integer> probedPorts() {
         return bindings.stream()
@@ -96,7 +96,7 @@ public record Claimant(
                 .toList();
     }
 
-    /** Returns the TCP and UDP ports that are published at the address. */
+    /** Returns the TCP and UDP ports that are published at the VIP. */
     public List<Integer> portsAt(InetAddress address) {
         return bindings.stream()
                 .filter(binding -> binding.covers(address))

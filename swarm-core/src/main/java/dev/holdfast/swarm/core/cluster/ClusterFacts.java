@@ -3,17 +3,17 @@ package dev.holdfast.swarm.core.cluster;
 import java.util.Optional;
 
 /**
- * The Swarm-wide settings that a force depends on. Holdfast persists them, because Docker reports them only while the
- * Swarm has a leader.
+ * The Swarm-wide settings that a forced recovery depends on. Holdfast persists them, because Docker reports them only
+ * while the Swarm has a leader.
  *
- * @param id the cluster id
- * @param autolock whether managers are locked with a key; a force fails on such a Swarm and removes the node
- *     from it
- * @param dataPathPort the UDP port of overlay traffic, or 0 for Docker's default; a force that omits the port
+ * @param id the cluster ID
+ * @param autolock whether managers are locked with a key; a forced recovery fails on such a Swarm and leaves the node
+ *     inactive
+ * @param dataPathPort the UDP port of overlay traffic, or 0 for Docker's default; a forced recovery that omits the port
  *     resets it
  * @param trustRoot the PEM certificate of the Swarm's CA, if Docker reports it
- * @param forceRotate the counter that {@code docker swarm ca --rotate} increments; a force that omits it rotates
- *     the CA again
+ * @param forceRotate the counter that {@code docker swarm ca --rotate} increments; a forced recovery that omits it
+ *     rotates the CA again
  */
 public record ClusterFacts(
         String id, boolean autolock, int dataPathPort, Optional<String> trustRoot, long forceRotate) {

@@ -5,7 +5,7 @@ package dev.holdfast.swarm.core.cluster;
  * constants are ordered from least to most restrictive, and a task with several mounts takes the maximum.
  */
 public enum DataLocation {
-    /** The mount holds nothing that the next task needs, such as a socket or an unnamed volume. */
+    /** The mount holds nothing that the next task needs, such as a socket or an anonymous volume. */
     NONE,
     /** The data is on storage that other hosts reach too. */
     SHARED,

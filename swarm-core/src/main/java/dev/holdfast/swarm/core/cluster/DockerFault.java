@@ -5,8 +5,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A known reason why the Docker daemon or its Swarm node does not start. Most are recognised by Docker's error
- * message. Healing uses the fault to choose a repair or to advise the operator.
+ * A known reason why the Docker daemon or its Swarm node does not start. Most are recognized by Docker's error message.
+ * Self-healing uses the fault to choose a repair or to advise the operator.
  */
 public enum DockerFault {
     /** The node's TLS certificate has expired. */
@@ -24,11 +24,15 @@ public enum DockerFault {
     /** The node can't listen on its address. */
     ADDRESS_NOT_LOCAL("cannot assign requested address"),
     /**
-     * An evicted manager cannot enter Raft again, because it keeps asking the lost manager that it once joined. If that
-     * host refuses the connection, it is back, and the fault ends by itself.
+     * A manager that was evicted from Raft cannot rejoin it, because it keeps dialing the address through which it
+     * originally joined, and that manager is down (see {@code Node.runManager} in SwarmKit). A refused connection does
+     * not match, because it shows that the other host is back, in which case the fault clears on its own.
      */
     JOIN_ADDRESS_DEAD("can't initialize raft node.*error while dialing(?!.*refused)"),
-    /** Docker reports the state {@code active} but no node id. The pattern never matches a message. */
+    /**
+     * Docker reports the state {@code active} but no node ID. This fault has no error message, so its pattern never
+     * matches.
+     */
     NODE_LOST("(?!)");
 
     private final Pattern messages;

@@ -20,7 +20,7 @@ public record DockerReplies(ApiReply<SwarmInfo> info, ApiReply<List<SwarmNode>> 
      * @param nodeId empty if the node is in no Swarm, or if Docker has lost its node
      * @param nodeAddress the address under which the Swarm lists this node
      * @param error Docker's error message
-     * @param remoteManagers the ids and addresses of the managers that this node knows, including itself
+     * @param remoteManagers the IDs and addresses of the managers that this node knows, including itself
      * @param cluster the Swarm's settings, which Docker reports only while there is a leader
      */
     public record SwarmInfo(

@@ -21,7 +21,7 @@ public record DroppedChange(Kind kind, String name, ChangeType type) {
         SERVICE;
 
         /**
-         * Returns a key such as {@code service web}. Unlike an id, the key stays the same when the object is recreated.
+         * Returns a key such as {@code service web}. Unlike an ID, the key stays the same when the object is recreated.
          */
         public String subject(String name) {
             return label() + " " + name;

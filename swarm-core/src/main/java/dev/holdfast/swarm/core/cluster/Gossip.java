@@ -11,14 +11,15 @@ import java.util.Set;
  * The members of the gossip cluster, as the local Docker daemon lists them. Daemons share the state of the overlay
  * networks by gossip on port 7946, so tasks on a node outside the gossip can neither find nor be found by other tasks.
  *
- * <p>A node gossips from its advertised address. The leader lists a worker under the source address of its session
- * instead, and the two differ if the worker has several addresses. Only the worker's agent knows the advertised one.
+ * <p>A node gossips from its advertise address. However, the leader lists a worker under the source address of its
+ * session ({@code nodeIPFromContext} in SwarmKit's dispatcher), and the two can differ if the worker has several
+ * addresses. Only the worker's own agent knows its advertise address.
  *
  * @param peers the addresses of the members. Empty if they are unknown, if the daemon's gossip is not running, or if
  *     the Swarm has no ingress network, so an empty set proves nothing
  * @param ownAddresses the addresses of this node
  * @param nodes the Swarm's nodes; empty on a worker
- * @param advertisedAddresses the addresses that the other agents report for their nodes, by node id
+ * @param advertisedAddresses the addresses that the other agents report for their nodes, by node ID
  */
 public record Gossip(
         Set<String> peers, Set<String> ownAddresses, List<SwarmNode> nodes, Map<String, String> advertisedAddresses) {
@@ -74,9 +75,11 @@ public record Gossip(
     }
 
     /**
-     * Returns whether the daemon lists only other nodes as peers. When a paused virtual machine resumes, it can spread
-     * the identity that this daemon had before a restart. The daemon takes that identity for its successor, and removes
-     * itself and its services from the gossip until it is restarted.
+     * Returns whether the daemon has removed itself from the gossip, and lists only other nodes as peers.
+     *
+     * <p>When a paused virtual machine resumes, it can gossip the node name that this daemon had before its last
+     * restart. The daemon mistakes that name for a newer incarnation of itself ({@code NetworkDB.purgeReincarnation} in
+     * Moby), and removes its own entry and its services from the gossip until it is restarted.
      */
     public boolean hasDroppedItself() {
         return !peers.isEmpty()

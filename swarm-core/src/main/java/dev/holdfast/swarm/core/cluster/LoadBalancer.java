@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
  * IPs of the services on that network. Holdfast tracks load balancers to detect those that have become stale.
  *
  * @param network the network's name
- * @param endpointId an id that changes whenever Docker recreates the load balancer
+ * @param endpointId an ID that changes whenever Docker recreates the load balancer
  * @param created the creation time, by Docker's clock
  * @param gossipNames this node's names in the network's peer list: one name, which changes when gossip restarts,
  *     or none while gossip is down

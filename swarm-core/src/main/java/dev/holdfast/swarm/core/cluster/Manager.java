@@ -5,10 +5,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A member of the Swarm's Raft group. The leader reports all components; a Docker daemon without a leader knows
- * only the id and the endpoint.
+ * A member of the Swarm's Raft group. The leader reports all components; a Docker daemon without a leader knows only
+ * the ID and the endpoint.
  *
- * @param id the Swarm node id
+ * @param id the Swarm node ID
  * @param hostname the host name, if known
  * @param endpoint the manager's Raft address, if Docker reports one
  * @param reachability whether the leader can reach this manager; empty without a leader
@@ -44,7 +44,7 @@ public record Manager(
         return reachability.equals(Optional.of(Reachability.REACHABLE));
     }
 
-    /** Returns the host name, or else the id. */
+    /** Returns the host name, or else the ID. */
     public String name() {
         return hostname.orElse(id);
     }

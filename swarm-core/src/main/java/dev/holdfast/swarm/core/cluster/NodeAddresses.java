@@ -4,8 +4,8 @@ import java.util.Optional;
 
 /**
  * The address options with which a node created or joined its Swarm, as Docker stores them in
- * {@code docker-state.json}. A forced init or a new join resets the options that it omits, so Holdfast repeats
- * them. An absent option selects Docker's default.
+ * {@code docker-state.json}. A forced recovery or a rejoin resets the options that it omits, so Holdfast repeats them.
+ * An absent option selects Docker's default.
  *
  * @param listen the value of {@code --listen-addr}
  * @param advertise the value of {@code --advertise-addr}

@@ -3,14 +3,14 @@ package dev.holdfast.swarm.core.cluster;
 import java.util.Optional;
 
 /**
- * This host's Swarm node, as a leader last listed it. Holdfast persists the record for a later rejoin, because
- * Docker forgets the role, and often the id, of a manager that has dropped out of the Swarm.
+ * This host's Swarm node, as a leader last listed it. Holdfast persists the record for a later rejoin, because Docker
+ * forgets the role, and often the ID, of a manager that has dropped out of the Swarm.
  *
  * @param cluster the Swarm's settings; empty if no leader has listed this node
  * @param address the address under which the Swarm lists the node
  * @param port the node's Raft port
  * @param manager whether the node's role was manager
- * @param epoch the number of the last forced new cluster in the node's Raft state at that time
+ * @param epoch how many forced recoveries the node's Raft state had been through when the node was listed
  */
 public record OwnNode(
         String id,
@@ -32,12 +32,12 @@ public record OwnNode(
                 Availability.ACTIVE);
     }
 
-    /** Returns the id of the node's cluster, once a leader has listed the node. */
+    /** Returns the ID of the node's cluster, once a leader has listed the node. */
     public Optional<String> clusterId() {
         return cluster.map(ClusterFacts::id);
     }
 
-    /** Returns this host's node after a poll of Docker. Without a leader, only a new node id changes the record. */
+    /** Returns this host's node after a poll of Docker. Without a leader, only a new node ID changes the record. */
     public static Optional<OwnNode> update(Optional<OwnNode> previous, SwarmSnapshot snapshot, long currentEpoch) {
         if (snapshot.self().isEmpty() || snapshot.cluster().isEmpty()) {
             boolean hasNewId =
@@ -56,7 +56,7 @@ public record OwnNode(
                 self.availability()));
     }
 
-    /** Returns this record for the node that the host has become by joining the same Swarm again. */
+    /** Returns a copy with the ID and address that the host has received by rejoining the same Swarm. */
     public OwnNode rejoinedAs(String newId, Optional<String> newAddress) {
         return new OwnNode(newId, cluster, newAddress, port, manager, epoch, availability);
     }

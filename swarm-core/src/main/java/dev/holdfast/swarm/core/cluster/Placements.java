@@ -46,7 +46,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
      * A service and the requirements of each of its tasks.
      *
      * @param architectures the CPU architectures that the image supports; empty means all
-     * @param nodeIds the node of each running task, so an id may repeat
+     * @param nodeIds the node of each running task, so an ID may repeat
      */
     public record Service(
             SwarmService spec,
@@ -107,7 +107,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
     }
 
     /**
-     * Returns, by service id, the ids of the nodes that the service's constraints and image allow. Services that can
+     * Returns, by service ID, the IDs of the nodes that the service's constraints and image allow. Services that can
      * run on every node are omitted.
      */
     public Map<String, Set<String>> eligibleNodes() {

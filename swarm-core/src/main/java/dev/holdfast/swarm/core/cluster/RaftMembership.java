@@ -11,8 +11,7 @@ import java.util.stream.Stream;
  * the local Docker daemon's {@code RemoteManagers}. Without a leader there is no way to tell which is current,
  * so a decision about the quorum must be safe for both.
  *
- * @param views one list of managers for each source, excluding this node; no list is empty or contains an id
- *     twice
+ * @param views one list of managers for each source, excluding this node; no list is empty or contains an ID twice
  */
 public record RaftMembership(List<List<Manager>> views) {
 
@@ -22,9 +21,9 @@ public record RaftMembership(List<List<Manager>> views) {
      * Combines the two sources, filling in missing endpoints from each other.
      *
      * <p>A list that contains only this node is dropped as stale, because a single manager would have elected itself.
-     * Docker reports such a list for a while after a force.
+     * Docker reports such a list for a while after a forced recovery.
      *
-     * @param selfId this node's id
+     * @param selfId this node's ID
      * @param fromLeader the last leader's list; empty if this node never saw a leader
      * @param fromDocker the local Docker daemon's list
      */

@@ -9,7 +9,7 @@ import java.time.Instant;
  * @param startsWithDaemon whether the restart policy may start the container with the daemon, even after
  *     {@code docker stop}
  * @param awaitsNetwork whether the restart policy wants the container to run, but Docker could not attach it to its
- *     overlay network. This is never true of a container that a person has stopped
+ *     overlay network. This is never true of a container that an operator has stopped
  * @param startedAt the time of the last start, by the daemon's clock
  */
 public record StandaloneContainer(

@@ -11,7 +11,7 @@ import java.util.Optional;
  * {@link SwarmState#NO_LEADER} can lead to a forced new cluster, only Docker's explicit error yields that state;
  * timeouts and unknown errors yield {@link SwarmState#ELECTING}, which also stands for "uncertain".
  *
- * <p>The matched messages come from moby's {@code daemon/cluster/errors.go} and from swarmkit. They are the same from
+ * <p>The matched messages come from Moby's {@code daemon/cluster/errors.go} and from SwarmKit. They are the same from
  * Docker 1.13 to 28.
  */
 public final class SwarmClassifier {
@@ -96,7 +96,7 @@ public final class SwarmClassifier {
     private SwarmSnapshot classifyManager(LocalNodeState state, ApiReply<List<SwarmNode>> nodes) {
         return switch (nodes) {
             case ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> listed) -> snapshotWithLeader(listed);
-            // A node whose Raft failed to start also reports "no leader", but a force would not repair it.
+            // A node whose Raft failed to start also reports "no leader", but a forced recovery would not repair it.
             case ApiReply.Refused<List<SwarmNode>>(int _, String message)
             when state == LocalNodeState.ERROR ->
                 snapshot(
@@ -135,7 +135,7 @@ public final class SwarmClassifier {
     }
 
     private SwarmSnapshot snapshotWithLeader(List<SwarmNode> nodes) {
-        // Only raft members count: a node with the manager role that is not in raft has no vote.
+        // Only Raft members count, because a node that has the manager role but is not in Raft has no vote.
         List<Manager> managers =
                 nodes.stream().map(SwarmNode::manager).flatMap(Optional::stream).toList();
         String leader = managers.stream()
@@ -204,8 +204,11 @@ public final class SwarmClassifier {
     }
 
     /**
-     * Returns whether the node works although Docker reports the state {@code error}. After the node has restarted
-     * itself, as returning managers often do, that state remains until the daemon restarts.
+     * Returns whether the node works although Docker reports the state {@code error}.
+     *
+     * <p>Docker restarts a Swarm node that has failed, as often happens to a returning manager.
+     * {@code nodeRunner.State} in Moby then reports {@code error} for as long as {@code cancelReconnect} is set, and a
+     * successful restart does not clear that field. The state therefore remains until the daemon restarts.
      */
     private boolean isErrorStateStale() {
         boolean onlyControlPlaneCallFailed = info.controlAvailable()

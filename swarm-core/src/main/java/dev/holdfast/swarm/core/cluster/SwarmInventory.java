@@ -6,15 +6,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * An inventory of the objects that users have created or changed in a Swarm. When a Swarm has split in two,
- * Holdfast compares both inventories to find what a manager would lose by leaving its side.
+ * An inventory of the objects that users have created or changed in a Swarm. After a split-brain, Holdfast compares
+ * both inventories to find what a manager would lose by leaving its side.
  *
  * @param items the objects, ordered by kind and name
  */
 public record SwarmInventory(List<Item> items) {
 
     /**
-     * One object, which has the same id on both sides of a split.
+     * One object, which has the same ID on both sides of a split-brain.
      *
      * @param kind {@code service}, {@code secret}, {@code config}, {@code network}, {@code node} or {@code swarm}
      * @param name the name that the user chose
@@ -34,7 +34,9 @@ public record SwarmInventory(List<Item> items) {
 
     /**
      * Returns the objects that the other inventory lacks or has with a different spec. There is no way to tell which
-     * spec is newer, because each new leader resets the {@code UpdatedAt} of services, and clocks differ.
+     * spec is newer, because each new leader resets the {@code UpdatedAt} of services
+     * ({@code Allocator.allocateServices} in SwarmKit writes them back to the store), and because the hosts' clocks may
+     * differ.
      */
     public List<Item> missingFrom(SwarmInventory other) {
         Set<Item> otherItems = Set.copyOf(other.items);

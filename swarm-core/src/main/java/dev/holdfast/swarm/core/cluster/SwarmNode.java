@@ -8,7 +8,7 @@ import java.util.Set;
 /**
  * A manager or worker node, as the leader reports it in {@code GET /nodes}.
  *
- * @param id the Swarm node id
+ * @param id the Swarm node ID
  * @param hostname the host name as Docker reports it; empty until the node has first connected
  * @param role the desired role; see {@link #membership} for the actual one
  * @param availability the availability that the operator chose; a drain or pause by Holdfast does not show here
@@ -36,7 +36,7 @@ public record SwarmNode(
     /** The label of a node that Holdfast has paused. */
     public static final String PAUSED = "holdfast.paused";
 
-    /** The order of node ids that breaks ties between agents. An agent without a node id comes first. */
+    /** The order of node IDs that breaks ties between agents. An agent without a node ID comes first. */
     public static final Comparator<Optional<String>> ID_ORDER = Comparator.comparing(id -> id.orElse(""));
 
     /**
@@ -59,7 +59,10 @@ public record SwarmNode(
         return role == NodeRole.MANAGER;
     }
 
-    /** Returns whether the node has the manager role and no seat in Raft, as after another manager's force. */
+    /**
+     * Returns whether the node has the manager role but is not a Raft member, as happens after a forced recovery on
+     * another manager.
+     */
     public boolean isOutsideRaft() {
         return membership() == Membership.MANAGER_OUTSIDE;
     }
@@ -103,7 +106,7 @@ public record SwarmNode(
         return manager.flatMap(Manager::endpoint);
     }
 
-    /** Returns the host name, or else the id. */
+    /** Returns the host name, or else the ID. */
     public String name() {
         return hostname.orElse(id);
     }

@@ -9,12 +9,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The parts of a Swarm service's spec that healing uses.
+ * The parts of a Swarm service's spec that self-healing uses.
  *
  * <p>A <em>pin</em> is a placement constraint that Holdfast adds to keep a service on the host that has its
  * data. Without a pin, Swarm would restart the service on another host with an empty volume.
  *
- * @param id the Swarm service id
+ * @param id the Swarm service ID
  * @param labels the service's {@code holdfast.*} labels, and the {@link #CLAIM_KEY} entry
  * @param ports the published ports
  * @param version the Raft index of the service's last change
@@ -43,7 +43,10 @@ public record SwarmService(
      */
     public static final String ABANDON_LABEL = "holdfast.abandon";
 
-    /** The label with which {@code holdfast pin} marks a stack's service. Its value is the added constraint. */
+    /**
+     * The label with which {@code holdfast pin} marks a service whose stack file does not contain the pin yet. Its
+     * value is the added constraint.
+     */
     public static final String UNSAVED_LABEL = "holdfast.add-to-stack-file";
 
     /** A constraint that every node meets. Holdfast adds it for some seconds, so that Swarm replaces pending tasks. */
@@ -78,10 +81,12 @@ public record SwarmService(
      * The parts of the task template that decide where a new task can start.
      *
      * @param architectures the CPU architectures that the image supports; empty means all
-     * @param onePerNode whether a node runs at most one replica, and every replica would mount the same data there
+     * @param onePerNode whether a node runs at most one replica, and all replicas would mount the same data on a given
+     *     node
      * @param sharedData whether the service has data, and all of it is on shared storage as seen from this host
      * @param restartDelayMillis how long Swarm waits before it starts the replacement of a task that has ended
-     * @param startFirst whether each update starts the new task beside the old one, as the operator has chosen
+     * @param startFirst whether the operator has set the update order to {@code start-first}, so that an update starts
+     *     the new task before it stops the old one
      */
     public record Template(
             List<String> constraints,
@@ -91,7 +96,10 @@ public record SwarmService(
             boolean sharedData,
             long restartDelayMillis,
             boolean startFirst) {
-        /** A database may have a restart delay of a minute or two, and must not be mistaken for a job. */
+        /**
+         * The shortest restart delay that indicates a periodic job. It is long enough that a database with a restart
+         * delay of a minute or two is not mistaken for one.
+         */
         private static final Duration MIN_JOB_PERIOD = Duration.ofMinutes(5);
 
         /** Returns whether the restart delay is so long that the service must be a periodic job. */
@@ -110,7 +118,7 @@ public record SwarmService(
      */
     public record PublishedPort(String protocol, int port, boolean ingress) {}
 
-    /** Returns the value of the label with which the service's containers claim virtual addresses. */
+    /** Returns the value of the label with which the service's containers claim VIPs. */
     public Optional<String> addressLabel() {
         return Optional.ofNullable(labels.get(CLAIM_KEY));
     }
@@ -145,8 +153,8 @@ public record SwarmService(
     }
 
     /**
-     * Returns the constraint that pins a service to a host. It uses the host name, because the node id changes when
-     * a node rejoins.
+     * Returns the constraint that pins a service to a host. It uses the host name, because the node ID changes when a
+     * node rejoins.
      */
     public static String constraintFor(String host) {
         return "node.hostname==" + host;
@@ -158,7 +166,10 @@ public record SwarmService(
         return host != null && template.constraints().contains(constraintFor(host));
     }
 
-    /** Returns whether an operator has removed a pin's constraint, leaving its label. A stack deploy removes both. */
+    /**
+     * Returns whether an operator has removed a pin's constraint but left its label. This distinguishes a deliberate
+     * release from {@code docker stack deploy}, which removes both.
+     */
     public boolean isPinReleased() {
         return labels.containsKey(PIN_LABEL) && !isPinned();
     }
@@ -178,7 +189,7 @@ public record SwarmService(
      * Returns a reduced copy to persist for use while the Swarm has no leader.
      *
      * @param hasLocalData the new value of {@link #localData}
-     * @param finished whether the tasks have ended for good, which marks the copy as {@link #oneShot}
+     * @param finished whether the tasks have ended permanently, which marks the copy as {@link #oneShot}
      */
     public SwarmService toPersistentForm(boolean hasLocalData, boolean finished) {
         Map<String, String> kept = new HashMap<>(labels);

@@ -12,14 +12,14 @@ import java.util.stream.Collectors;
  *
  * @param detail an explanation of the state for operators, including Docker's error message
  * @param connectionFault why Docker is unreachable; present only in the state {@link SwarmState#DOCKER_DOWN}
- * @param nodeId this node's id; empty if it is in no Swarm
+ * @param nodeId this node's ID; empty if it is in no Swarm
  * @param nodeAddress the address under which the Swarm lists this node; empty if it is in no Swarm
  * @param managers the leader's list of managers or, without a leader, Docker's {@code RemoteManagers}
  * @param nodes the leader's list of all nodes; empty without a leader
  * @param cluster the Swarm's settings; empty without a leader
  * @param observedNanos the monotonic time of the poll, by which {@code track.swarm} distinguishes and counts
  *     polls
- * @param dockerFault the cause, if it is recognised, of a Docker daemon that is down or a node that is broken
+ * @param dockerFault the cause, if it is recognized, of a Docker daemon that is down or a node that is broken
  */
 public record SwarmSnapshot(
         SwarmState state,
@@ -97,7 +97,7 @@ public record SwarmSnapshot(
         return Optional.empty();
     }
 
-    /** Returns the ids of the ready nodes. */
+    /** Returns the IDs of the ready nodes. */
     public Set<String> readyNodeIds() {
         return nodes.stream().filter(SwarmNode::isReady).map(SwarmNode::id).collect(Collectors.toSet());
     }

@@ -16,8 +16,9 @@ import java.util.stream.Collectors;
  * @param slot the replica number, starting at 1; 0 for a task of a global service
  * @param desiredState the state that the orchestrator wants the task to reach
  * @param state the state that the task's node last reported
- * @param error a sanitised summary of the task's error, if it has one
- * @param timestamp the time of the last state, by the node's clock, capped so that it precedes the task's replacement
+ * @param error a sanitized summary of the task's error, if it has one
+ * @param timestamp when the task entered its state, by the node's clock. It is capped so that it is earlier than the
+ *     timestamp of the task's replacement, even if the nodes' clocks differ
  * @param onOverlay whether the task has an address on an overlay network other than ingress
  */
 public record SwarmTask(
@@ -37,10 +38,16 @@ public record SwarmTask(
     /** Docker's error message for a host-mode port that it has given to another container. */
     public static final String PORT_ALLOCATED = "port is already allocated";
 
-    /** The leader's error message for a task that it has evicted. It counts the task as ended while it still stops. */
+    /**
+     * The leader's error message for a task that no longer meets its placement constraints. SwarmKit's constraint
+     * enforcer marks such a task as {@code rejected} immediately, although its container may still be running.
+     */
     public static final String EVICTED = "assigned node no longer meets constraints";
 
-    /** Matches what the versions of iptables say when Docker adds a rule to a chain that a firewall has deleted. */
+    /**
+     * Matches the errors that different versions of iptables print when Docker adds a rule to a chain that a firewall
+     * has deleted.
+     */
     public static final Pattern NO_CHAIN =
             Pattern.compile("No chain/target/match|Chain 'DOCKER[A-Z-]{0,20}' does not exist");
 
@@ -99,7 +106,7 @@ public record SwarmTask(
         return desiredState == TaskState.RUNNING && state == TaskState.RUNNING;
     }
 
-    /** Returns whether a node has been given the task, and has not reported its end. */
+    /** Returns whether the task has been assigned to a node, and that node has not reported that it has ended. */
     public boolean mayRun() {
         return state.compareTo(TaskState.ASSIGNED) >= 0 && state.compareTo(TaskState.RUNNING) <= 0;
     }

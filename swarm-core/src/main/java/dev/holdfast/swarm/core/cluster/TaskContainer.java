@@ -10,9 +10,9 @@ import java.util.stream.Collectors;
  * A running container of a Swarm task on this host. Unlike tasks, containers can be listed without a leader, so
  * they show what still runs after the quorum is lost.
  *
- * @param containerId the container id
+ * @param containerId the container ID
  * @param service the service's name
- * @param nodeId the id that this node had when the task started
+ * @param nodeId the ID that this node had when the task started
  * @param paused whether the container is suspended by {@code docker pause}
  * @param data where the container's mounts store their data
  * @param hasAnonymousVolume whether the container has an anonymous volume, which Docker deletes together with it
@@ -27,7 +27,7 @@ public record TaskContainer(
         DataLocation data,
         boolean hasAnonymousVolume) {
 
-    /** Returns where each service stores its data, by service id. Services without data are omitted. */
+    /** Returns where each service stores its data, by service ID. Services without data are omitted. */
     public static Map<String, DataLocation> dataByService(List<TaskContainer> containers) {
         return containers.stream()
                 .filter(task -> task.data() != DataLocation.NONE)
@@ -35,7 +35,7 @@ public record TaskContainer(
                         TaskContainer::serviceId, TaskContainer::data, BinaryOperator.maxBy(DataLocation::compareTo)));
     }
 
-    /** Returns the ids of the services to which the containers belong. */
+    /** Returns the IDs of the services to which the containers belong. */
     public static Set<String> serviceIds(List<TaskContainer> containers) {
         return containers.stream().map(TaskContainer::serviceId).collect(Collectors.toSet());
     }

@@ -19,7 +19,7 @@ public enum TaskState implements LabelledEnum {
     REJECTED,
     REMOVE,
     ORPHANED,
-    /** Holdfast's own state for a task that waits out a restart delay of a minute or more. */
+    /** Holdfast's own state for a task that is waiting for a restart delay of a minute or more to elapse. */
     WAITING,
     /** Docker reported no value, or one that this version of Holdfast does not know. */
     UNKNOWN

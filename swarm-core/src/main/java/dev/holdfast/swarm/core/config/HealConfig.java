@@ -4,14 +4,15 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The {@code swarm.heal} section of the configuration. It controls when Holdfast repairs a lost quorum with a force.
- * The configuration reader validates the ranges.
+ * The {@code swarm.heal} section of the configuration. It controls when Holdfast recovers a lost quorum by forcing a
+ * new cluster. The configuration reader validates the ranges.
  *
  * @param mode the key {@code policy}: whether the agent acts or only reports
- * @param hold how long the Swarm must continuously lack a leader before a force; positive
- * @param witnesses the outside hosts that must respond before a force; empty means the default gateway
- * @param backoffMin the shortest delay after a failed force; positive
- * @param backoffMax the longest delay after a failed force; at least {@code backoffMin}
+ * @param hold how long the Swarm must continuously lack a leader before a forced recovery; positive
+ * @param witnesses the devices outside the Swarm that must respond before a forced recovery; empty means the default
+ *     gateway
+ * @param backoffMin the shortest delay after a failed forced recovery; positive
+ * @param backoffMax the longest delay after a failed forced recovery; at least {@code backoffMin}
  * @param bootGrace how long to wait for the other managers if this manager has just started too; may be zero
  * @param patience how long to wait for the other managers while every service still runs; may be zero
  * @param restartCommand the command that restarts Docker, starting with an absolute path; empty disables restarts

@@ -8,14 +8,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The {@code swarm} section of the configuration, together with the virtual addresses from the VRRP section.
+ * The {@code swarm} section of the configuration, together with the VIPs from the VRRP section.
  *
  * @param enabled whether the agent uses Docker at all
  * @param dockerHost the Docker socket, as {@code unix:///path}
  * @param advertiseAddress the address to advertise when forcing a new cluster; by default, the node's current
  *     address in the Swarm
- * @param vips the virtual addresses of all agents, which must never be advertised because they move between
- *     hosts
+ * @param vips the VIPs of all agents, which must never be advertised because they move between hosts
  */
 public record SwarmConfig(
         boolean enabled,

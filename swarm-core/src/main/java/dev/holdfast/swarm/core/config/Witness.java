@@ -70,7 +70,7 @@ public sealed interface Witness {
         SILENT,
         /** The witness is the default gateway, but this host has none. */
         ABSENT,
-        /** The witness is an address of this host, which responds even when the host is cut off. */
+        /** The witness is an address of this host, which responds even when the host is isolated. */
         SELF,
         /** The witness responded over another interface than the Swarm's, so the Swarm's network may still be down. */
         ELSEWHERE

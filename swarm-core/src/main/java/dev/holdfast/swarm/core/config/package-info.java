@@ -1,5 +1,6 @@
 /**
- * The immutable settings of Swarm healing, which come from the {@code swarm} section of the configuration file.
+ * The immutable settings for self-healing, which come from the {@code swarm} section of the configuration file. Start
+ * with {@code SwarmConfig}.
  */
 @NullMarked
 package dev.holdfast.swarm.core.config;

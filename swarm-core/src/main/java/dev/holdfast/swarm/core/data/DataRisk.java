@@ -9,9 +9,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A service with local data that Swarm could start on a host without that data, because Swarm's scheduler
- * ignores volumes and bind mounts. {@link DataSafety} protects such a service with a pin, a placement constraint
- * that keeps the service on the host with its data.
+ * A service with local data that Swarm could start on a host without that data, because Swarm's scheduler ignores local
+ * volumes and bind mounts (its {@code VolumesFilter} only considers cluster volumes). {@link DataSafety} protects such
+ * a service with a pin, a placement constraint that keeps the service on the host with its data.
  *
  * @param service the service and the nodes on which it last ran
  * @param dataHosts the names of the hosts that have the service's data
@@ -45,7 +45,10 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
                 .toList();
     }
 
-    /** Returns whether the service needs a constraint of the user's. The pin of a heal is none, because it ends. */
+    /**
+     * Returns whether the service needs a permanent placement constraint. A temporary pin from a recovery does not
+     * count as one, because Holdfast removes it again.
+     */
     static boolean needsConstraint(TaskMap.Service service, TaskMap taskMap) {
         return service.spec().isPinned() || isAtRisk(service, taskMap);
     }
@@ -98,7 +101,10 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
                         .allMatch(dataHosts::contains);
     }
 
-    /** Returns whether a leader could start the service without its data on any node. A lost one may return. */
+    /**
+     * Returns whether a leader could restart the service on a node without its data. Lost nodes count too, because they
+     * may return.
+     */
     public boolean mayMove(TaskMap taskMap) {
         // Swarm never replaces the task of a one-shot service (restart policy "none").
         return !spec().oneShot() && mayStartWithoutData(taskMap);
@@ -130,8 +136,9 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
     }
 
     /**
-     * Returns whether to pin the service before its tasks stop. Swarm never replaces the task of a one-shot service. A
-     * job whose next run waits away from its data is left there, because the pin would start it at once.
+     * Returns whether to pin the service before its tasks stop. A one-shot service needs no pin, because Swarm never
+     * replaces its task. A periodic job is not pinned either if its next task is waiting on a host without its data,
+     * because Swarm would replace that task and start the job immediately.
      */
     boolean shouldPin(TaskMap taskMap) {
         boolean wouldStartJob = spec().template().periodic()

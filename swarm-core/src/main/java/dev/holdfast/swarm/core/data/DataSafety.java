@@ -24,8 +24,8 @@ import java.util.stream.Stream;
  * placement constraint, prevents that.
  *
  * <p>The agent runs these checks before it acts. Each check returns empty if the action is safe, a {@link Plan.Act}
- * with the pins that must be added first, or a {@link Plan.Refuse} if no pin can protect the data. The pins of a force
- * can only be added afterwards, when there is a leader again.
+ * with the pins that must be added first, or a {@link Plan.Refuse} if no pin can protect the data. For a forced
+ * recovery, the pins can only be added afterward, when there is a leader again.
  *
  * <p>One-shot services (restart policy {@code none}) need a pin only when Holdfast starts them, because Swarm never
  * replaces their tasks.
@@ -60,8 +60,8 @@ public final class DataSafety {
         }
 
         if (!world.hasLeader()) {
-            // Pins need a leader. A force is covered by checkForce, a stuck node runs no tasks, and a worker restarts
-            // Docker only after a manager has stopped its tasks.
+            // Pins need a leader. A forced recovery is covered by checkForce, a stuck node runs no tasks, and a worker
+            // restarts Docker only after a manager has stopped its tasks.
             return Optional.empty();
         }
         if (world.workload().isEmpty()) {
@@ -80,7 +80,8 @@ public final class DataSafety {
 
     /**
      * Pins the services that may move when the action stops the tasks of the drained nodes, or else of this node. It
-     * never refuses: that would block the recovery after a force, which has already stopped or lost these tasks.
+     * never refuses: that would block the repairs after a forced recovery, which has already stopped or lost these
+     * tasks.
      */
     private static Optional<Plan> pinBeforeStoppingTasks(Plan.Act proposed, List<DataRisk> risks, World world) {
         TaskMap taskMap = world.persistentState().taskMap();
@@ -143,9 +144,9 @@ public final class DataSafety {
     }
 
     /**
-     * Checks whether a force endangers data that the pins after it cannot protect. A force affects every host: this
-     * host's tasks stop, the other managers must rejoin, and a worker is marked as down unless it finds the new leader
-     * within 30 seconds.
+     * Checks whether a forced recovery endangers data that the pins added after it cannot protect. A forced recovery
+     * affects every host: this host's tasks stop, the other managers must rejoin, and a worker is marked {@code Down}
+     * unless it finds the new leader within 30 seconds.
      */
     public static Optional<Plan> checkForce(World world) {
         String advice =
@@ -178,7 +179,7 @@ public final class DataSafety {
                 .anyMatch(host -> !risk.dataHosts().contains(host));
     }
 
-    /** Returns the pins to add right after a force. Services that cannot be pinned are skipped. */
+    /** Returns the pins to add right after a forced recovery. Services that cannot be pinned are skipped. */
     public static List<Operation.ServicePin> pinsForForce(World world) {
         TaskMap taskMap = world.persistentState().taskMap();
         return pinsFor(DataRisk.findAll(taskMap).stream().filter(risk -> risk.shouldPin(taskMap)), taskMap);

@@ -21,8 +21,9 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The effect of a lost Swarm leader on the services. Tasks keep running without a leader, whereas a force stops this
- * host's tasks for half a minute. The healer uses this record to decide whether a force is worth that interruption.
+ * The effect of a lost Swarm leader on the services. Tasks keep running without a leader, whereas a forced recovery
+ * stops this host's tasks for half a minute. The agent uses this record to decide whether a forced recovery is worth
+ * that interruption.
  *
  * @param known whether this agent knows where the tasks ran before the leader was lost
  * @param stoppedServices the names of the services that no longer have a running task
@@ -32,7 +33,7 @@ import java.util.function.Predicate;
  * @param expectedBack the unreachable managers that are probably in maintenance, each with the reason
  * @param unschedulable the stopped services that a leader could not start, because no surviving node is eligible
  *     and has their data, or because their restart policy is {@code none}
- * @param nonEssential the remaining stopped services that are labelled as not essential
+ * @param nonEssential the remaining stopped services that are labeled as not essential
  */
 public record Outage(
         boolean known,
@@ -128,9 +129,9 @@ public record Outage(
     }
 
     /**
-     * Returns a test for whether a service has a running task. That is so if an agent reports the service now, or
-     * did so within {@code swarm.heal.hold} (so that one lost report triggers no force), or if the service last ran on
-     * a node that is alive but reports no services.
+     * Returns a test for whether a service has a running task. That is so if an agent reports the service now, or did
+     * so within {@code swarm.heal.hold} (so that one lost report triggers no forced recovery), or if the service last
+     * ran on a node that is alive but reports no services.
      */
     private static Predicate<TaskMap.Service> stillRuns(World world, SurvivingNodes survivors) {
         Optional<String> localNodeId = world.persistentState().taskMap().nodeId();
@@ -193,7 +194,7 @@ public record Outage(
         return stoppedServices.size() > unschedulable.size() + nonEssential.size();
     }
 
-    /** Describes for users which services run, which have stopped, and what a force would stop. */
+    /** Describes for users which services run, which have stopped, and what a forced recovery would stop. */
     public String describe() {
         return describeServices()
                 + (degradedServices.isEmpty() ? "" : "; services with lost replicas: " + Excerpt.join(", ", degradedServices))
@@ -202,7 +203,7 @@ public record Outage(
                 + "; a forced recovery would " + describeLocalStops() + "restart Docker on this host";
     }
 
-    /** Says only which services have stopped. */
+    /** Describes which services have stopped, without the further details of {@link #describe}. */
     public String describeServices() {
         if (!known) {
             return "it is not known where the services were running";

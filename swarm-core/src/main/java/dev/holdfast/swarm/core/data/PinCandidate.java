@@ -10,13 +10,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A service as {@code holdfast pin} sees it. That command adds a constraint which belongs to the user from then on:
- * unlike the pin of a heal, no rule removes it.
+ * A service, classified for {@code holdfast pin}. That command adds a permanent placement constraint, which belongs to
+ * the user from then on. Unlike the temporary pins of a recovery, it is never removed by a rule.
  *
- * @param id the Swarm service id
+ * @param id the Swarm service ID
  * @param hosts the hosts that have data of the service
  * @param constraints the service's present placement constraints
- * @param pin the constraint that would keep the service with its data; empty if none is needed, or none helps
+ * @param pin the constraint that would keep the service with its data; empty if none is needed, or if no constraint
+ *     would help
  */
 public record PinCandidate(
         String id,
@@ -26,20 +27,26 @@ public record PinCandidate(
         List<String> constraints,
         Optional<String> pin,
         Details details) {
-    /** All clients depend on a name server or a proxy, so waiting for a host may cost more than its data is worth. */
+    /**
+     * The ports of DNS servers and reverse proxies. All clients depend on such a service, so keeping it down until its
+     * host returns may do more harm than starting it without its data.
+     */
     private static final Set<Integer> ENTRY_PORTS = Set.of(53, 80, 443);
 
-    /** Whether the service needs a pin, and what stands against one. */
+    /** Whether the service needs a pin, and whether there is a reason not to add one. */
     public enum Status implements LabelledEnum {
         /** Swarm cannot move the service away from any data. */
         SAFE,
         /** The service is pinned, but the next deployment of its stack may remove the constraint. */
         NOT_IN_STACK_FILE,
-        /** The service needs a pin, and nothing stands against one. */
+        /** The service needs a pin, and there is no reason not to add one. */
         AT_RISK,
-        /** The service publishes an entry port or claims an address. It is pinned only if the user names it. */
+        /** The service publishes port 53, 80 or 443, or claims a VIP. It is pinned only if the user names it. */
         ENTRY_POINT,
-        /** A pin would resume a paused update and cost its rollback. It is pinned only if the user names it. */
+        /**
+         * The service is being updated. A pin would resume a paused update, and replace the spec that a rollback
+         * restores. The service is pinned only if the user names it.
+         */
         UPDATING,
         /** The service is a job between runs, which a pin may start again. It is pinned only if the user names it. */
         JOB,
@@ -105,7 +112,7 @@ public record PinCandidate(
         return isEntryPoint(spec) ? Status.ENTRY_POINT : Status.AT_RISK;
     }
 
-    /** Returns whether the service publishes an entry port or claims an address. */
+    /** Returns whether the service publishes a DNS or web port, or claims a VIP. */
     public static boolean isEntryPoint(SwarmService spec) {
         return spec.addressLabel().isPresent()
                 || spec.ports().stream().anyMatch(port -> ENTRY_PORTS.contains(port.port()));

@@ -20,8 +20,8 @@ import java.util.stream.Collectors;
  * {@link DataSafety} combine the map with this live information.
  *
  * @param reachableNodeIds the IDs of the other nodes whose Docker daemon has recently answered a probe
- * @param runningServicesByNode the IDs of the running services by node ID, for this node and for each node whose agent reports
- *     them
+ * @param runningServicesByNode the IDs of the running services by node ID, for this node and for each node whose agent
+ *     reports them
  */
 record SurvivingNodes(Set<String> reachableNodeIds, Map<String, Set<String>> runningServicesByNode) {
 

@@ -10,8 +10,9 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Requires a usable address for the {@code --advertise-addr} of a force. Docker stops the Swarm node before it
- * validates the address, so a wrong address leaves the node broken until the daemon is restarted.
+ * Requires a usable address for the {@code --advertise-addr} of a forced recovery. Docker stops the Swarm node before
+ * it validates the address ({@code Cluster.Init} in Moby), so a wrong address leaves the node broken until the daemon
+ * is restarted.
  */
 final class AdvertiseAddressUsable implements ForceCondition {
 

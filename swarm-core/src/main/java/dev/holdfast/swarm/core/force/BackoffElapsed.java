@@ -9,8 +9,8 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Rate-limits a force. The condition waits for a backoff after a failed force, and for a longer cooldown after too many
- * consecutive forces, even successful ones. {@link ForceAttempts} defines both delays.
+ * Rate-limits forced recoveries. The condition waits for a backoff after a failed attempt, and for a longer cooldown
+ * after too many consecutive attempts, even successful ones. {@link ForceAttempts} defines both delays.
  */
 final class BackoffElapsed implements OverridableCondition {
 

@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Delays a force by {@code swarm.heal.boot-grace} after this host or its Docker daemon has started without finding a
- * leader. After a power cut the other managers are probably still booting, and they may have a newer Raft state.
+ * Delays a forced recovery by {@code swarm.heal.boot-grace} after this host or its Docker daemon has started without
+ * finding a leader. After a power failure the other managers are probably still booting, and they may have a newer Raft
+ * state.
  */
 final class BootGraceElapsed implements OverridableCondition {
 

@@ -7,9 +7,9 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Refuses a force if a service could then start on a node that does not have its data. The new leader schedules a task
- * on any eligible node, and Docker creates an empty volume there. Waiting does not remove that risk, so the refusal has
- * no timeout. {@link DataSafety} does the analysis.
+ * Refuses a forced recovery if a service could then start on a node that does not have its data. The new leader
+ * schedules a task on any eligible node, and Docker creates an empty volume there. Waiting does not remove that risk,
+ * so the refusal has no timeout. {@link DataSafety} does the analysis.
  */
 final class DataStaysWithServices implements OverridableCondition {
     @Override

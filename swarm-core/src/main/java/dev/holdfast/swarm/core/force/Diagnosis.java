@@ -15,8 +15,8 @@ import java.util.Optional;
 
 /**
  * A problem of this Swarm node that needs a manual repair, with the shell commands for the operator. Neither waiting
- * nor a force alone fixes such a problem. A diagnosis becomes a finding, and keeps this host from
- * healing.
+ * nor a forced recovery alone fixes such a problem. A diagnosis becomes a finding, and prevents this host from
+ * recovering the Swarm.
  *
  * @param reason the kind of problem
  * @param detail text to append to the reason; may be empty
@@ -84,7 +84,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
     private static Optional<Diagnosis> diagnoseWorker(SwarmSnapshot snapshot, NodeFacts facts) {
         boolean wasManager = facts.self().isPresent();
         if (wasManager) {
-            // A failed force can leave a manager running as a worker until Docker restarts.
+            // A failed forced recovery can leave a manager running as a worker until Docker restarts.
             return facts.forceFailed() ? Optional.of(dockerStuck()) : Optional.empty();
         }
         return facts.addressChange()
@@ -128,16 +128,16 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                 Reason.DISK_FULL,
                 Optional.empty(),
                 List.of(
-                        "sudo du -xh -d 1 " + facts.dataFolder()
+                        "sudo du -xh -d 1 " + facts.dataDirectory()
                                 + "   # then free at least 64 MB, and check the inodes with df -i; container logs are the usual cause"));
     }
 
     /**
-     * Returns the safest way to get a new certificate: rejoin if a leader exists, else heal on a manager that may have
-     * a newer state, and only as the last resort force here.
+     * Returns the safest way to get a new certificate. In order of preference, that is to rejoin if a leader exists, to
+     * recover the Swarm on a manager that may have newer state, or to force a new cluster on this node.
      */
     private static List<String> renewCertificateSteps(NodeFacts facts) {
-        String swarmDirectory = facts.dataFolder() + "/swarm";
+        String swarmDirectory = facts.dataDirectory() + "/swarm";
         List<String> steps = new ArrayList<>();
         // Without a valid certificate Docker does not report the node's role, and the saved role may be stale.
         steps.add("sudo ls " + swarmDirectory
@@ -197,7 +197,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
     }
 
     private static List<String> replaceRaftStateSteps(NodeFacts facts) {
-        String swarmDirectory = facts.dataFolder() + "/swarm";
+        String swarmDirectory = facts.dataDirectory() + "/swarm";
         if (isOnlyManager(facts)) {
             return List.of(
                     STOP_DOCKER,

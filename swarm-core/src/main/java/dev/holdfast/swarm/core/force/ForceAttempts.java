@@ -8,13 +8,13 @@ import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 
 /**
- * Counts this host's recent forces and computes the backoff between them, which {@link BackoffElapsed} enforces. The
- * forces come from the journal, so the count survives a restart of the agent.
+ * Counts this host's recent forced recoveries and computes the backoff between them, which {@link BackoffElapsed}
+ * enforces. The attempts are read from the journal, so the count survives a restart of the agent.
  */
 public final class ForceAttempts {
     /**
-     * Number of forces that triggers the cooldown. Successful forces count too, so that a Swarm that keeps losing
-     * its quorum is left to the operator.
+     * The number of consecutive attempts that triggers the cooldown. Successful attempts count too, so that a Swarm
+     * that keeps losing its quorum is left to the operator.
      */
     static final int MAX_CONSECUTIVE = 3;
 
@@ -22,7 +22,7 @@ public final class ForceAttempts {
 
     private ForceAttempts() {}
 
-    /** Counts the forces backwards from now, up to the first gap of at least {@link #COOLDOWN}. */
+    /** Counts the forced recoveries backwards from now, up to the first gap of at least {@link #COOLDOWN}. */
     public static int countConsecutive(World world) {
         int count = 0;
         Timestamp next = world.now();
@@ -38,8 +38,8 @@ public final class ForceAttempts {
     }
 
     /**
-     * Returns the backoff after the given force: zero after a success, the maximum after an interruption, and
-     * exponential after failures. The journal entry's random id serves as jitter, so that two hosts do not retry
+     * Returns the backoff after the given forced recovery: zero after a success, the maximum after an interruption, and
+     * exponential after failures. The journal entry's random ID serves as jitter, so that two hosts do not retry
      * together.
      */
     static Duration backoffAfter(ActionHistory.Entry lastForce, World world) {

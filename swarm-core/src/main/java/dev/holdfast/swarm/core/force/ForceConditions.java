@@ -14,10 +14,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Decides whether this host may force. A force is allowed only if every {@link ForceCondition} holds; otherwise the
- * first failing condition supplies the plan.
+ * Decides whether this host may force a new cluster. That is allowed only if every {@link ForceCondition} holds;
+ * otherwise the first failing condition supplies the plan.
  *
- * <p>The conditions err on the side of waiting: without a quorum the services keep running, but a wrong force
+ * <p>The conditions err on the side of waiting: without a quorum the services keep running, but a wrong forced recovery
  * destroys the cluster.
  */
 public final class ForceConditions {
@@ -49,11 +49,11 @@ public final class ForceConditions {
      * The result of one condition, for the status output.
      *
      * @param description the requirement, as text for the operator
-     * @param objection the plan to follow instead of a force; empty if the condition holds
+     * @param objection the plan to follow instead of a forced recovery; empty if the condition holds
      */
     public record Evaluation(String description, Optional<Plan> objection) {}
 
-    /** Returns the objection of the first failing condition, or a force if all conditions hold. */
+    /** Returns the objection of the first failing condition, or a forced recovery if all conditions hold. */
     public static Plan decide(List<ForceCondition> conditions, World world) {
         for (ForceCondition condition : conditions) {
             Optional<Plan> objection = condition.findObjection(world);

@@ -22,11 +22,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Lists the queries that must be polled before a force. The {@link ForceCondition}s base their decisions on the
- * results.
+ * Lists the queries that must be polled before a forced recovery. The {@link ForceCondition}s base their decisions on
+ * the results.
  *
- * <p>A probe is a TCP connection to a manager's Raft port. A witness is an outside host, by default the
- * gateway, whose reply shows that this host is not the one that is cut off.
+ * <p>A probe is a TCP connection to a manager's Raft port. A witness is a device outside the Swarm, by default the
+ * gateway, whose reply shows that this host is not the one that is isolated.
  */
 public final class ForceEvidence {
     /** Interval between probes while the Swarm has no leader. */
@@ -39,8 +39,8 @@ public final class ForceEvidence {
     private ForceEvidence() {}
 
     /**
-     * Returns the queries that every host polls to know whether it could heal. They are not limited to the VRRP
-     * MASTER, because a host whose link is down is not MASTER and must still notice that it is cut off.
+     * Returns the queries that every host polls to know whether it could recover the Swarm. They are not limited to the
+     * VRRP MASTER, because a host whose link is down is not MASTER and must still notice that it is isolated.
      */
     public static List<PollRequest> backgroundPollRequests(World world) {
         Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
@@ -48,7 +48,7 @@ public final class ForceEvidence {
             return List.of();
         }
         boolean hasLeader = world.hasLeader();
-        // A host that has nothing to heal polls slowly.
+        // Poll slowly unless this host may have to recover the Swarm.
         boolean idle = hasLeader
                 || world.docker().is(SwarmState.WORKER)
                 || !world.persistentState().everInSwarm();
@@ -66,8 +66,9 @@ public final class ForceEvidence {
     }
 
     /**
-     * Returns probes for the detours, the routes to managers that bypass the Swarm's interface. After a loss, a failed
-     * probe over a detour counts only if the detour is known to have worked, so each is tested in advance.
+     * Returns probes for the detours that have not been seen to work yet. A detour is a route to a manager that
+     * bypasses the Swarm's interface. After a loss of the quorum, a failed probe over a detour only proves something if
+     * that route has worked before, so each detour is tested while the Swarm is healthy.
      */
     private static List<PollRequest> probesOfUnprovenDetours(World world) {
         Set<ProbeHistory.Route> provenRoutes =
@@ -92,9 +93,9 @@ public final class ForceEvidence {
     }
 
     /**
-     * Returns the queries that a host polls while it may have to force. The probes must cover the whole hold time
-     * (how long a loss must last before a force), so they begin as soon as a loss of the quorum is suspected. They also
-     * detect managers that reappear because this host was the one cut off.
+     * Returns the queries that a host polls while it may have to force a new cluster. The probes must cover the whole
+     * hold time (how long the loss must last before a forced recovery), so they begin as soon as a loss of the quorum
+     * is suspected. They also detect managers that become reachable again because it was this host that was isolated.
      */
     public static List<PollRequest> healerPollRequests(World world) {
         boolean leaderless =

@@ -23,9 +23,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Builds the plan for a force that {@link ForceConditions} has allowed. Besides the request to Docker, the plan records
- * what the recovery afterwards needs: the lost nodes, the local tasks that the force stops, and the placement
- * constraints (pins) that keep services with their data.
+ * Builds the plan for a forced recovery that {@link ForceConditions} has allowed. Besides the request to Docker, the
+ * plan records what the later steps of the recovery need: the lost nodes, the local tasks that will be stopped, and the
+ * placement constraints (pins) that keep services with their data.
  */
 final class ForcePlanner {
     private ForcePlanner() {}
@@ -64,8 +64,9 @@ final class ForcePlanner {
     }
 
     /**
-     * Returns the epoch (a counter of the cluster's forces) for a new force. It exceeds every epoch that this host
-     * has had, so that the forced Raft state can be told from the state that it replaces.
+     * Returns the epoch for a new forced recovery. The epoch counts the cluster's forced recoveries. The result exceeds
+     * every epoch that this host has had, so that the new Raft state can be distinguished from the state that it
+     * replaces.
      */
     private static long nextEpoch(World world) {
         long knownEpoch = Math.max(

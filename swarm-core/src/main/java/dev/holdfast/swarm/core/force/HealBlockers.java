@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds the local problems that keep this host from healing a lost quorum however long it waits, such as
- * autolock or a read-only state directory. The blockers are shown to the operator and reported to the other
- * agents, and {@link HealerSelection} uses them to choose another host.
+ * Finds the local problems that prevent this host from recovering a lost quorum no matter how long it waits, such as
+ * autolock or a read-only state directory. The blockers are shown to the operator and reported to the other agents, and
+ * {@link HealerSelection} uses them to choose another host.
  */
 public final class HealBlockers {
     /** Time after which an election, the start of a node or a disk write counts as stuck. */
@@ -30,14 +30,15 @@ public final class HealBlockers {
     private HealBlockers() {}
 
     /**
-     * Returns the refusals that would prevent this running manager from healing, apart from a {@link Diagnosis}.
-     * They can be detected in advance, while the Swarm still has a leader.
+     * Returns the refusals that would prevent this running manager from recovering the Swarm, apart from a
+     * {@link Diagnosis}. They can be detected in advance, while the Swarm still has a leader.
      */
     public static List<Plan> findForRunningManager(World world) {
         List<Plan> blockers = new ArrayList<>();
         checkStateDirectory(world).ifPresent(blockers::add);
         for (ForceCondition condition : LOCAL_CONDITIONS) {
-            // Under the policy manual, only "holdfast heal now" forces, so what it overrides is no obstacle.
+            // Under the manual policy, every forced recovery starts with "holdfast heal now", so the conditions that
+            // this command overrides are not blockers.
             if (world.policy() != HealMode.MANUAL || !(condition instanceof OverridableCondition)) {
                 condition
                         .findObjection(world)
@@ -48,7 +49,7 @@ public final class HealBlockers {
         return blockers;
     }
 
-    /** Returns why another host must heal instead of this one, or empty if there is no such reason. */
+    /** Returns why another host must recover the Swarm instead of this one, or empty if there is no such reason. */
     public static Optional<Reason> findReasonToDelegate(World world) {
         Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
         if (poll.isEmpty()) {
@@ -58,7 +59,8 @@ public final class HealBlockers {
         if (diagnosis.isPresent()) {
             return diagnosis.map(Diagnosis::reason);
         }
-        // LeaderLost refuses in every state of Docker that allows no force, for example stopped, locked or worker.
+        // LeaderLost refuses in every state of Docker that rules out a forced recovery, such as stopped, locked or
+        // worker.
         if (new LeaderLost().findObjection(world).orElse(null) instanceof Plan.Refuse refusal) {
             boolean isTransient =
                     world.docker().is(SwarmState.ELECTING) || world.docker().is(SwarmState.STARTING);
@@ -66,12 +68,14 @@ public final class HealBlockers {
             return mayStillEnd ? Optional.empty() : Optional.of(refusal.reason());
         }
         for (Plan blocker : findForRunningManager(world)) {
-            // An unreachable witness (by default the gateway) means that no host on this side of the network may heal.
+            // An unreachable witness (by default the gateway) means that no host on this side of the network may
+            // recover the Swarm.
             if (blocker.reason() != Reason.WITNESS_UNREACHABLE) {
                 return Optional.of(blocker.reason());
             }
         }
-        // Only a leader lists tasks. Without a saved list, this host cannot check that a force is safe for data.
+        // Only a leader lists tasks. Without a saved list, this host cannot check that a forced recovery is safe for
+        // data.
         boolean knowsTaskPlacement = world.persistentState().taskMap().nodeId().equals(world.nodeId());
         if (world.docker().is(SwarmState.NO_LEADER) && !knowsTaskPlacement) {
             return Optional.of(Reason.DATA_UNKNOWN);
@@ -85,7 +89,7 @@ public final class HealBlockers {
                 world.queryResults().get(new Query.CheckStorage()).orElse(null);
         Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
         Timestamp lastChecked = disk == null ? world.transientState().startedAt() : disk.receivedAt();
-        // A check of a hanging disk never returns, while the polls of Docker go on.
+        // If the disk hangs, the storage check never returns, while the polls of Docker continue.
         if (poll.isPresent()
                 && !lastChecked.isYoungerThan(STUCK_TIMEOUT, poll.get().receivedAt())) {
             return Optional.of(new Plan.Refuse(Reason.STATE_NOT_SAVED, "the disk is not responding"));

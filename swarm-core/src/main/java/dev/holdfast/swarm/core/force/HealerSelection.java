@@ -19,25 +19,26 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Selects the host that heals a lost quorum with a force. Normally the VRRP MASTER heals. A MASTER that cannot heal, or
- * whose Raft state is older than another survivor's, delegates to exactly one other agent, which then evaluates all
- * {@link ForceConditions} itself.
+ * Selects the host that recovers a lost quorum, which the code calls the <em>healer</em>. Normally that is the VRRP
+ * MASTER. If the MASTER cannot perform the recovery, or if another survivor has newer Raft state, the MASTER delegates
+ * to exactly one other agent, which then evaluates all {@link ForceConditions} itself.
  *
  * <ol>
- *   <li>The MASTER chooses a delegate ({@link #findDelegate}) and keeps sending it a heal request.
+ *   <li>The MASTER chooses a delegate ({@link #findDelegate}) and keeps sending it a recovery request.
  *   <li>The delegate is responsible ({@link #responsibleSince}) until the requests stop and expire.
  *   <li>The MASTER shows the delegate's reply as its own plan ({@link #planFromReply}).
  * </ol>
  *
  * <p>A survivor is a manager that still runs, but has no leader. A substitute is the delegate of a MASTER that cannot
- * heal. Under the policies {@code observe} and {@code manual}, an agent neither delegates nor accepts a request.
+ * recover the Swarm. Under the policies {@code observe} and {@code manual}, an agent neither delegates nor accepts a
+ * request.
  */
 public final class HealerSelection {
 
     /**
-     * Orders agents from the oldest Raft state to the newest. An agent misses the changes after its last poll, so
-     * equal versions can hide different states. The length of the log breaks the tie, because a host with missing
-     * entries might refuse forever.
+     * Orders agents from the oldest Raft state to the newest. An agent does not see the changes that follow its last
+     * poll, so two hosts with equal versions can still have different states. The length of the Raft log breaks such a
+     * tie, because a host that lacks entries might never agree to force a new cluster.
      */
     static final Comparator<AgentReport> BY_RAFT_STATE = Comparator.comparing(AgentReport::stateVersion)
             .thenComparingLong(report -> report.swarm().lastLogIndex())
@@ -46,7 +47,7 @@ public final class HealerSelection {
     private HealerSelection() {}
 
     /**
-     * Returns since when this host has been responsible for healing, as MASTER or as a MASTER's delegate. Returns
+     * Returns since when this host has been responsible for the recovery, as MASTER or as a MASTER's delegate. Returns
      * empty if it is not responsible.
      */
     public static Optional<Timestamp> responsibleSince(World world) {
@@ -57,9 +58,13 @@ public final class HealerSelection {
         return delegateSince(world);
     }
 
-    /** Returns since when a MASTER has been asking this host to heal, or empty if there is no request to follow. */
+    /**
+     * Returns since when a MASTER has been asking this host to recover the Swarm, or empty if there is no request to
+     * follow.
+     */
     private static Optional<Timestamp> delegateSince(World world) {
-        // With several VIPs, one MASTER may ask this host while another heals by itself. Both must not force.
+        // With several VIPs, one MASTER may delegate to this host while another MASTER performs the recovery itself.
+        // Only one of them may force a new cluster.
         boolean otherMasterHeals = world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
                 .anyMatch(other -> isHealer(other) && other.stateVersion().compareTo(world.stateVersion()) >= 0);
         if (otherMasterHeals) {
@@ -73,7 +78,7 @@ public final class HealerSelection {
     }
 
     /**
-     * Returns the reason, if any, to reject the agent's request to heal. An agent whose policy rules out an automatic
+     * Returns the reason, if any, to reject the agent's recovery request. An agent whose policy rules out an automatic
      * forced recovery must not cause one on another host.
      */
     public static Optional<Reason> checkRequester(String agent, World world) {
@@ -83,7 +88,10 @@ public final class HealerSelection {
                 .orElse(Optional.of(Reason.STALE_EVIDENCE));
     }
 
-    /** Returns the agent that this host asks to heal: a substitute, or else the survivor with a newer Raft state. */
+    /**
+     * Returns the agent that this host asks to recover the Swarm: a substitute, or else the survivor with a newer Raft
+     * state.
+     */
     public static Optional<AgentReport> findDelegate(World world) {
         return findSubstitute(world).or(() -> findSurvivorWithNewerState(world));
     }
@@ -98,22 +106,23 @@ public final class HealerSelection {
                 .filter(report -> report.isIn(SwarmState.NO_LEADER) && !mayHaveLeader(world));
     }
 
-    /** Returns the agent that should heal because this MASTER cannot; see {@link HealBlockers}. */
+    /** Returns the agent that should recover the Swarm because this MASTER cannot; see {@link HealBlockers}. */
     public static Optional<AgentReport> findSubstitute(World world) {
         if (!world.responsibilities().isMaster() || world.hasLeader()) {
             return Optional.empty();
         }
-        // Filter the agents by cluster only if the local manager runs. Otherwise its cluster id may be stale.
+        // Filter the agents by cluster only if the local manager runs. Otherwise its cluster ID may be stale.
         List<AgentReport> others = world.docker().is(SwarmState.NO_LEADER)
                 ? world.clusterReports(SwarmSnapshot.MAX_AGE)
                 : world.peerReports(SwarmSnapshot.MAX_AGE);
-        // After its own force, this node can appear as a worker or be down, and still come up as leader.
+        // After its own forced recovery, this node can appear as a worker or be down, and still come up as leader.
         boolean mayHaveForced =
                 world.history().announcedAction(world.now()).isPresent() || ForceAttempts.countConsecutive(world) > 0;
         if (mayHaveForced || others.stream().anyMatch(other -> isHealer(other) || other.seesLeader())) {
             return Optional.empty();
         }
-        // An agent that is already forcing stays the choice, because a switch would cause a second force.
+        // Keep choosing an agent that is already forcing a new cluster, because switching to another agent would cause
+        // a second forced recovery.
         Optional<AgentReport> bestCandidate = others.stream()
                 .filter(other -> isForcing(other) || isAbleToForce(other))
                 .max(Comparator.comparing(HealerSelection::isForcing).thenComparing(BY_RAFT_STATE));
@@ -134,7 +143,7 @@ public final class HealerSelection {
                 && report.healing().policy().forcesAutomatically();
     }
 
-    /** Returns whether the other agent is a MASTER that may heal and has lost its leader too. */
+    /** Returns whether the other agent is a MASTER that may recover the Swarm and has lost its leader too. */
     static boolean isHealer(AgentReport other) {
         return other.mayHeal() && other.runsWithoutLeader();
     }
@@ -153,7 +162,7 @@ public final class HealerSelection {
         return new Query.AskPeer(other.agent(), new PeerRequest.Heal());
     }
 
-    /** Converts the delegate's reply to the heal request into this host's plan. */
+    /** Converts the delegate's reply to the recovery request into this host's plan. */
     public static Plan planFromReply(AgentReport other, Reason reason, World world) {
         return switch (world.result(healRequestTo(other)).orElse(null)) {
             case null -> new Plan.Wait(reason, other.agent() + " has not been asked yet", world.now());

@@ -19,15 +19,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Debounces the loss of the quorum: a force may run only after the loss has lasted for the hold time ({@code
- * swarm.heal.hold}).
+ * Debounces the loss of the quorum: a forced recovery may start only after the loss has lasted for the hold time
+ * ({@code swarm.heal.hold}).
  *
  * <p>Docker needs up to half a minute to report "no leader", whereas probes (TCP connections to the other managers'
  * Raft ports) fail within seconds. So the start of the hold is computed from both sources, and the earlier one counts.
  *
- * <p>The hold restarts after a force. It also restarts when this host becomes responsible for healing, as VRRP MASTER
- * or at a MASTER's request, because that indicates another change in the network. However, the loss of the old MASTER
- * causes such a takeover by itself, so the count by the probes ignores a takeover right after the loss.
+ * <p>The hold restarts after a forced recovery. It also restarts when this host becomes responsible for the recovery,
+ * as VRRP MASTER or at a MASTER's request, because that indicates another change in the network. The exception is a
+ * failover right after the loss, which the loss of the old MASTER explains by itself. Such a failover does not restart
+ * the hold that is derived from the probes.
  *
  * <p>Time counts only up to the latest poll of Docker, since a leader may have returned after it.
  */
@@ -64,13 +65,13 @@ final class HoldElapsed implements OverridableCondition {
         Timestamp startByDocker = holdStartByDocker(poll, world);
         Timestamp start =
                 Timestamp.earlier(startByDocker, holdStartByProbes(world).orElse(startByDocker));
-        // A force restarts the hold, because even a failed force changes the node.
+        // A forced recovery restarts the hold, because even a failed forced recovery changes the node.
         Optional<Timestamp> lastForce =
                 world.history().lastExecuted(Action.FORCE).map(ActionHistory.Entry::endedAt);
         return Timestamp.later(start, lastForce.orElse(start));
     }
 
-    /** Returns since when Docker has been without a leader and this host has been responsible for healing. */
+    /** Returns since when Docker has been without a leader and this host has been responsible for the recovery. */
     private static Timestamp holdStartByDocker(Timed<DockerState.PollResult> poll, World world) {
         Timestamp lastPossibleLeader = world.transientState().leaderWait().since();
         Timestamp leaderlessSince = Timestamp.later(poll.unchangedSince(), lastPossibleLeader);
@@ -105,7 +106,7 @@ final class HoldElapsed implements OverridableCondition {
 
     /** Returns when this host became responsible if that was well after the loss, or else the time of the loss. */
     private static Timestamp restartOnLateTakeover(Timestamp quorumLostAt, boolean onlySurvivor, World world) {
-        // A MASTER's request to heal restarts the hold only if the MASTER could still choose another survivor.
+        // A MASTER's recovery request restarts the hold only if the MASTER could still choose another survivor.
         Optional<Timestamp> responsibleSince =
                 onlySurvivor ? world.responsibilities().masterSince() : HealerSelection.responsibleSince(world);
         // The loss itself moves the VIP. Only a later move shows that the network has changed again.

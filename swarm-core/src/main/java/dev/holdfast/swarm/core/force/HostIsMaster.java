@@ -6,8 +6,9 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Allows a force only on the VRRP MASTER, or on the host to which a MASTER has delegated the heal (see {@link
- * HealerSelection}). The VRRP election thus keeps several surviving managers from each forming their own cluster.
+ * Allows a forced recovery only on the VRRP MASTER, or on the host to which a MASTER has delegated the recovery (see
+ * {@link HealerSelection}). The VRRP election thus keeps several surviving managers from each forming their own
+ * cluster.
  */
 final class HostIsMaster implements OverridableCondition {
 

@@ -8,8 +8,8 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Allows a force only if Docker explicitly reports that the Swarm has no leader. Any other response, including a
- * timeout, does not prove that the quorum is lost: the daemon may merely be overloaded.
+ * Allows a forced recovery only if Docker explicitly reports that the Swarm has no leader. Any other response,
+ * including a timeout, does not prove that the quorum is lost: the daemon may merely be overloaded.
  */
 final class LeaderLost implements ForceCondition {
 

@@ -13,12 +13,15 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Derives from probes whether another manager is alive, or may only be hidden by the network. A probe is a TCP
- * connection to a manager's Raft port, made by this agent or by another agent on its behalf. The {@link
- * ForceCondition}s use the results to decide whether the quorum is really lost.
+ * Determines whether another manager is alive, is down, or may be running behind a network fault ("hidden"). A probe is
+ * a TCP connection to a manager's Raft port, made by this agent or by another agent on its behalf. The
+ * {@link ForceCondition}s use the results to decide whether the quorum is really lost.
  */
 public final class ManagerProbes {
-    /** How long a sign of a blocked connection stays valid. Over a bad link only one reply in a hundred may arrive. */
+    /**
+     * How long a manager counts as hidden after a sign that the connection to it is blocked. Over a bad link only one
+     * reply in a hundred may arrive.
+     */
     private static final Duration HIDDEN_TTL = Duration.ofSeconds(30);
 
     /** Whether another manager is alive, as far as this host can determine. */

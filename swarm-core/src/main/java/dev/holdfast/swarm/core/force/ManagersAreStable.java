@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Delays a force if managers appear or disappear while this node has no leader. Both can mean that another host has
- * already forced. This node then rejoins by itself, and a second force would create a second cluster.
+ * Delays a forced recovery if managers appear or disappear while this node has no leader. Both can mean that another
+ * host has already forced a new cluster. This node then rejoins by itself, and a second forced recovery would create a
+ * second cluster.
  */
 final class ManagersAreStable implements OverridableCondition {
 
@@ -45,7 +46,8 @@ final class ManagersAreStable implements OverridableCondition {
         if (afterReturn.isPresent()) {
             return afterReturn;
         }
-        // After a force elsewhere, the old managers close their ports for most of a minute before they rejoin.
+        // After a forced recovery elsewhere, the other managers close their Raft ports for most of a minute before they
+        // rejoin (observed with Docker 20.10 and 28.5).
         return waitAfterLatest(unreachable, ManagerHistory::reachedAt, Reason.MANAGER_RECENTLY_LOST, world);
     }
 

@@ -7,9 +7,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Advises VRRP on whether a host without a Swarm leader should become MASTER. Normally the MASTER heals a lost quorum,
- * so such a host may have to hold the virtual addresses (VIPs), but should not take them from a host that has a leader.
- * Under the policies {@code observe} and {@code manual}, becoming MASTER would not let this host heal.
+ * Advises VRRP on whether a host without a Swarm leader should become MASTER. The MASTER normally recovers a lost
+ * quorum, so such a host may need to own the VIPs. However, it should not take them from a host that has a leader.
+ * Under the policies {@code observe} and {@code manual}, becoming MASTER would not let this host recover the Swarm.
  */
 public final class MastershipAdvice {
     /** How long a newly started agent waits for the first report of another agent. */
@@ -18,13 +18,14 @@ public final class MastershipAdvice {
     private MastershipAdvice() {}
 
     /**
-     * Returns whether this host need not become MASTER in order to heal, because another agent reports a leader or
-     * is a MASTER that can heal. A MASTER never relies on another MASTER, or both could step back. If this
-     * host's policy rules out an automatic forced recovery, the other MASTER need not be able to heal either.
+     * Returns whether this host can leave the recovery to others instead of becoming MASTER, because another agent
+     * either sees a leader or is a MASTER that can recover the Swarm. A MASTER never relies on another MASTER, because
+     * both might then step down. If this host's own policy rules out an automatic forced recovery, any other MASTER is
+     * good enough.
      */
     public static boolean canLeaveHealingToOthers(World world) {
         if (!world.persistentState().everInSwarm()) {
-            // This host has no cluster id to filter by, so a leader of any cluster counts.
+            // This host has no cluster ID to filter by, so a leader of any cluster counts.
             return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().anyMatch(AgentReport::seesLeader);
         }
         List<AgentReport> others = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT);
@@ -46,9 +47,9 @@ public final class MastershipAdvice {
         boolean awaitsFirstReport = !world.peers().channelDisabled()
                 && world.peers().all().isEmpty()
                 && world.transientState().startedAt().isYoungerThan(FIRST_REPORT_TIMEOUT, world.now());
-        boolean isCutOff = world.transientState().leaderWait().cutOffSince().isPresent();
+        boolean isIsolated = world.transientState().leaderWait().cutOffSince().isPresent();
         boolean masterHasLeader = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .anyMatch(report -> report.master() && report.seesLeader());
-        return awaitsFirstReport || isCutOff || masterHasLeader;
+        return awaitsFirstReport || isIsolated || masterHasLeader;
     }
 }

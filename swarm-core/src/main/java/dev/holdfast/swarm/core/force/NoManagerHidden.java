@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Refuses a force if the managers that may only be hidden from this host could complete a quorum.
+ * Refuses a forced recovery if the managers that may only be hidden from this host could complete a quorum.
  *
  * <p>A manager counts as hidden if its host responds but its Raft port is blocked. That points to a firewall,
  * perhaps on this host, because a stopped Docker daemon would refuse the connection. A route that bypasses the

@@ -6,8 +6,9 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Refuses a force while this node has a problem that needs a manual repair (a {@link Diagnosis}). The command makes
- * some of these problems worse, above all a changed host address.
+ * Refuses a forced recovery while this node has a problem that needs a manual repair (a {@link Diagnosis}). Forcing a
+ * new cluster makes some of these problems worse. For example, after the host's IP address has changed, the command
+ * succeeds, but Docker keeps the old Raft address, and the quorum is lost again when the next manager joins.
  */
 final class NoManualRepairNeeded implements ForceCondition {
 

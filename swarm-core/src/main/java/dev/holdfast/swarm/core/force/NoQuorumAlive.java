@@ -13,17 +13,17 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Refuses a force while a quorum exists or can still form.
+ * Refuses a forced recovery while a quorum exists or can still form.
  *
  * <p>Let N be the number of Raft members, Q = N/2 + 1 the quorum, and A the number of <em>other</em> managers
  * that are alive. The condition holds only if {@code A + 1 < Q}.
  *
- * <p><b>Why this node counts.</b> {@code A >= Q} is the case of a faulty node beside a healthy quorum
- * ({@link Reason#OTHERS_MAY_HAVE_QUORUM}). With {@code A + 1 = Q} the others form a quorum together with this node,
- * and Raft elects a leader by itself, normally within 40 seconds. For example, if the leader of three managers
- * is cut off, both survivors see N = 3, Q = 2, A = 1, and a force would destroy the healthy pair. The price is
- * that nothing is forced if enough managers are alive but cannot elect, for example because one has a corrupt
- * Raft log.
+ * <p><b>Why this node counts.</b> {@code A >= Q} is the case of a faulty node alongside a healthy quorum
+ * ({@link Reason#OTHERS_MAY_HAVE_QUORUM}). With {@code A + 1 = Q} the others form a quorum together with this node, and
+ * Raft elects a leader by itself, normally within 40 seconds. For example, if the leader of three managers is isolated,
+ * both survivors see N = 3, Q = 2, A = 1, and a forced recovery would destroy the healthy pair. The drawback is that
+ * Holdfast does not recover the Swarm if enough managers are alive but cannot elect, for example because one has a
+ * corrupt Raft log.
  *
  * <p><b>Who is alive.</b> A manager is alive if its Raft port accepted a TCP connection within the configured
  * hold time, so one lost packet does not matter. It counts even if it reports "no leader" too, as every survivor

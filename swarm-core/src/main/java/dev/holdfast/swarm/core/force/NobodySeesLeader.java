@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Refuses a force while another agent reports a leader of this cluster, because then only this node has lost contact
- * with the quorum. Against {@code holdfast heal now} only the agents of known managers count, so that a worker cannot
- * block the operator.
+ * Refuses a forced recovery while another agent reports a leader of this cluster, because then only this node has lost
+ * contact with the quorum. For {@code holdfast heal now}, only the agents of known managers count, so that a worker
+ * cannot block the operator.
  */
 final class NobodySeesLeader implements ForceCondition {
 

@@ -28,11 +28,11 @@ import java.util.function.Predicate;
  * @param addressChange present if this host no longer has the address by which the Swarm knows it
  * @param missingRaftEntries how many Raft entries this agent has seen that the log on disk lacks, as after a
  *     restore from a backup
- * @param forceFailed whether the last force failed and the node has not recovered
+ * @param forceFailed whether the last forced recovery failed and the node has not recovered
  * @param diskFull whether Docker's disk has no room for another Raft log file
- * @param liveRestore whether Docker has {@code live-restore} enabled; newer daemons accept it on a reload even
- *     in a Swarm, but then cannot start a Swarm node
- * @param dataFolder Docker's data root
+ * @param liveRestore whether Docker has {@code live-restore} enabled; newer daemons accept it on a reload even in a
+ *     Swarm, but then refuse to start a Swarm node ({@code Config.IsSwarmCompatible} in Moby)
+ * @param dataDirectory Docker's data directory ({@code data-root})
  */
 record NodeFacts(
         Optional<Manager> self,
@@ -44,8 +44,10 @@ record NodeFacts(
         boolean forceFailed,
         boolean diskFull,
         boolean liveRestore,
-        String dataFolder) {
-    /** After a force, Docker can report the node as a worker for most of a minute before it becomes leader. */
+        String dataDirectory) {
+    /**
+     * After a forced recovery, Docker can report the node as a worker for most of a minute before it becomes leader.
+     */
     private static final Duration FORCE_SETTLE_TIME = Duration.ofMinutes(2);
 
     /** Size of the Raft log file that a manager allocates when it starts. */
@@ -96,12 +98,15 @@ record NodeFacts(
                 world.persistentState().dataFolder());
     }
 
-    /** Also compares the bare Raft index, because a manager's agent may have missed that a force raised the epoch. */
+    /**
+     * Returns whether the other state may be at least as new as the local one. The Raft index is also compared on its
+     * own, because the other agent may have missed that a forced recovery raised the epoch.
+     */
     private static boolean mayBeNewer(StateVersion other, StateVersion own) {
         return other.compareTo(own) >= 0 || other.index() >= own.index();
     }
 
-    /** Returns whether the last force failed and Docker has not reported a leader since. */
+    /** Returns whether the last forced recovery failed and Docker has not reported a leader since. */
     private static boolean hasLastForceFailed(World world) {
         return world.history()
                 .lastExecuted(Action.FORCE)

@@ -8,7 +8,8 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Refuses a force on a Swarm with autolock enabled. Docker would fail the command and remove the node from the Swarm.
+ * Refuses a forced recovery on a Swarm with autolock enabled. Docker would fail the command and leave the node
+ * inactive, with its Swarm state still on disk (observed with Docker 20.10).
  */
 final class NotAutolocked implements ForceCondition {
 

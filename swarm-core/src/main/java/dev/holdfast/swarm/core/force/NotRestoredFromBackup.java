@@ -6,8 +6,8 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Refuses a force if the Raft log on disk is older than what this agent has already seen, as after a restore from a
- * backup. The command would discard the later changes, which another manager may still have.
+ * Refuses a forced recovery if the Raft log on disk is older than what this agent has already seen, as after a restore
+ * from a backup. The command would discard the later changes, which another manager may still have.
  */
 final class NotRestoredFromBackup implements OverridableCondition {
 

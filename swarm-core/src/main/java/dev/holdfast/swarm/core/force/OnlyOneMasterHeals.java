@@ -11,11 +11,12 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Ensures that only one host runs a force. With several VIPs, several hosts can be VRRP MASTER, and two forces would
- * split the cluster permanently. The MASTER with the newest Raft state wins, and the smallest node id breaks a tie.
+ * Ensures that only one host forces a new cluster. With several VIPs, several hosts can be VRRP MASTER, and two forced
+ * recoveries would cause a permanent split-brain. The MASTER with the newest Raft state wins, and the smallest node ID
+ * breaks a tie.
  *
- * <p>A manager that is alive while its agent does not report also blocks the force, because that agent may be
- * about to force.
+ * <p>A manager that is alive while its agent does not report also blocks the forced recovery, because that agent may be
+ * about to force a new cluster.
  */
 final class OnlyOneMasterHeals implements OverridableCondition {
 

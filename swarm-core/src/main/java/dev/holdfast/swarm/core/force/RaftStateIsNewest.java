@@ -16,26 +16,34 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * Allows a force only on the survivor with the newest Raft state. A force makes the local state the cluster's state,
- * and Docker discards all changes that only other managers have.
+ * Allows a forced recovery only on the survivor with the newest Raft state. A forced recovery makes the local state the
+ * cluster's state, and Docker discards all changes that only other managers have.
  *
- * <p>States are compared by {@link StateVersion}: first by epoch, which each force increments, and then by Raft
- * index. There are three objections, in this order:
+ * <p>States are compared by {@link StateVersion}: first by epoch, which each forced recovery increments, and then by
+ * Raft index. There are three objections, in this order:
  *
  * <ol>
- *   <li>A reporting host has a later epoch, or has a greater index and can heal. That host should heal.
- *   <li>A reporting host has a greater index but cannot heal. The operator must repair it or give up its changes.
+ *   <li>A reporting host has a later epoch, or has a greater index and is able to recover the Swarm. The recovery is
+ *       left to that host.
+ *   <li>A reporting host has a greater index but cannot recover the Swarm. The operator must repair it or discard its
+ *       changes.
  *   <li>There was evidence of a newer state, but no host reports that state now. This host waits a limited time.
  * </ol>
  */
 final class RaftStateIsNewest implements OverridableCondition {
-    /** What another host's Raft state means for a force here. */
+    /** What another host's Raft state means for a forced recovery on this host. */
     private enum Standing {
-        /** It has a greater index and can heal, or it has a later epoch: the result of a force must not be forked. */
+        /**
+         * The host has a greater index and can recover the Swarm, or it has a later epoch. In the latter case, it has
+         * already been through a forced recovery, and a second one here would cause a split-brain.
+         */
         SHOULD_HEAL,
-        /** It kept working without this node but cannot heal. A force here would lose its changes. */
+        /**
+         * The host has received changes that this node lacks, but cannot recover the Swarm. A forced recovery here
+         * would lose those changes.
+         */
         NEEDS_REPAIR,
-        /** It is not newer, or has not reported for {@code swarm.heal.hold}. */
+        /** The host's state is not newer, or its agent has not reported for {@code swarm.heal.hold}. */
         NO_OBSTACLE
     }
 
@@ -83,7 +91,7 @@ final class RaftStateIsNewest implements OverridableCondition {
         return isBlocked && !onlySeemsNewer(report, world) ? Standing.NEEDS_REPAIR : Standing.NO_OBSTACLE;
     }
 
-    /** Leaves the force to the host with the newer state, and explains what that host is doing. */
+    /** Leaves the forced recovery to the host with the newer state, and explains what that host is doing. */
     private static Plan deferTo(KnownPeers.Peer newer, World world) {
         AgentReport report = newer.report();
         boolean reportIsStale = newer.reportedAt().hasReachedAge(SwarmSnapshot.MAX_AGE, world.now());
@@ -117,13 +125,14 @@ final class RaftStateIsNewest implements OverridableCondition {
                 && world.docker().leaderSeenAt().isYoungerThan(LeaderWait.MAX_DETECTION_SKEW, otherStoppedAt);
         // A former leader's log proves nothing, because it may end with entries that were never replicated.
         boolean wasLeader = world.nodeId().filter(world.docker()::wasLastLeader).isPresent();
-        // The comparison is strict, because Docker's version of a change is the index of the entry before the change.
+        // The comparison is strict, because SwarmKit stamps a change with the index of the Raft entry that precedes it
+        // (see MemoryStore.update).
         boolean localLogHasChange =
                 LocalFacts.of(world).lastIndex() > other.stateVersion().index();
         return lostLeaderTogether || (!wasLeader && localLogHasChange);
     }
 
-    /** Waits up to {@code swarm.heal.patience} for a host that seems to have healed the Swarm and was then lost. */
+    /** Waits up to {@code swarm.heal.patience} for a host that seems to have recovered the Swarm and was then lost. */
     private static Optional<Plan> waitIfLostHostIsNewer(World world) {
         LeaderWait waiting = world.transientState().leaderWait();
         Timestamp until = waiting.since().plus(world.config().heal().patience());

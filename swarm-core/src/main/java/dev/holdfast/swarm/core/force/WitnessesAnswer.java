@@ -8,9 +8,9 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Allows a force only if every {@link Witness} responds. A witness is an outside host on the Swarm's network, by
- * default the gateway. If a witness is unreachable, this host may be the one that is cut off, while the other managers
- * still have a quorum.
+ * Allows a forced recovery only if every {@link Witness} responds. A witness is a device outside the Swarm but on the
+ * Swarm's network, by default the gateway. If a witness is unreachable, this host may be the one that is isolated,
+ * while the other managers still have a quorum.
  */
 final class WitnessesAnswer implements OverridableCondition {
 

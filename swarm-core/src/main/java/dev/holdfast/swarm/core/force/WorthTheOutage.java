@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Delays a force that would cost more than it gains, because a force stops every service container on this host for
- * half a minute.
+ * Delays a forced recovery that would cost more than it gains, because a forced recovery stops every service container
+ * on this host for half a minute.
  *
  * <p>The condition waits up to {@code swarm.heal.patience} in two cases: a host that was stopped on purpose may
  * return, or services are running and no stopped service needs a leader.

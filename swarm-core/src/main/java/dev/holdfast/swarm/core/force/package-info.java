@@ -1,9 +1,9 @@
 /**
- * Decides when, and on which host, a Swarm that has lost its quorum may be re-formed with
- * {@code docker swarm init --force-new-cluster}. The code calls that command a <em>force</em>.
+ * Decides when, and on which host, a Swarm that has lost its quorum may be recovered with {@code docker swarm init
+ * --force-new-cluster}. This is a <em>forced recovery</em>, which identifiers shorten to {@code force}.
  *
- * <p>Each precondition is one class, and {@link dev.holdfast.swarm.core.force.ForceConditions} evaluates them in
- * order. {@link dev.holdfast.swarm.core.force.HealerSelection} selects the host.
+ * <p>Start with {@link dev.holdfast.swarm.core.force.ForceConditions}, which evaluates the preconditions in order. Each
+ * precondition is one class. {@link dev.holdfast.swarm.core.force.HealerSelection} selects the host.
  */
 @NullMarked
 package dev.holdfast.swarm.core.force;

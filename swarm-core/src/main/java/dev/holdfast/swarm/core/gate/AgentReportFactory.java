@@ -52,7 +52,8 @@ public final class AgentReportFactory {
                 .filter(_ -> fresh.isPresent())
                 .map(poll -> poll.receivedAt().since(poll.unchangedSince()).toMillis())
                 .orElse(0L);
-        // Peers need the log index only to choose the manager that heals, so it is 0 in any other state.
+        // Peers need the log index only to choose the manager that performs the recovery, so it is 0 in any other
+        // state.
         long lastLogIndex =
                 world.docker().is(SwarmState.NO_LEADER) ? LocalFacts.of(world).lastIndex() : 0;
         return new AgentReport.SwarmStatus(
@@ -68,8 +69,9 @@ public final class AgentReportFactory {
 
     private static AgentReport.Containers containers(World world) {
         Optional<List<TaskContainer>> containers = world.successfulResult(new Query.ListTaskContainers());
-        // With a leader, Swarm's task list shows what runs where. But it lacks what an overruled leader has
-        // started, so a node that Holdfast has drained goes on reporting.
+        // While there is a leader, Swarm's task list shows what runs where, so the report can omit the services. The
+        // exception is a node that Holdfast has drained: it may still run tasks that were started by a leader whose
+        // state a forced recovery has since replaced, and the task list does not include those.
         boolean listsServices = freshSnapshot(world)
                 .filter(snapshot -> snapshot.state() != SwarmState.HAS_LEADER
                         || snapshot.self()

@@ -59,7 +59,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     public enum Check {
         /** The rule has proposed the action throughout its grace period. */
         GRACE,
-        /** The configuration has not switched the action off. */
+        /** The configuration does not disable the action. */
         SWITCH,
         /** The action is within its rate limit and is not backing off. */
         LIMIT,
@@ -158,7 +158,10 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                 && BEFORE_CONSENT.admit(proposal, rule, world).equals(proposal);
     }
 
-    /** Returns whether the rule proposes an action that only lacks the other agents' clearance, or pins that they can add. */
+    /**
+     * Returns whether the rule proposes an action that is only waiting for another agent's clearance, or for pins that
+     * the other agent can add.
+     */
     static boolean isReadyForClearance(Rule rule, World world) {
         return world.docker().isFresh(world.now()) && BEFORE_CONSENT.decide(rule, world) instanceof Plan.Act;
     }
@@ -234,7 +237,10 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         return world.hasLeader() ? checkRemainingVotes(proposal, world) : checkQuorumWithoutLeader(proposal, world);
     }
 
-    /** Lets a force and a leave pass: they are meant for this situation, and their rules check the quorum. */
+    /**
+     * Applies the quorum check while there is no leader. Forcing a new cluster and leaving the Swarm are allowed,
+     * because they are meant for this situation and their rules check the quorum themselves.
+     */
     private static Optional<Plan> checkQuorumWithoutLeader(Plan.Act proposal, World world) {
         boolean mayVote =
                 world.docker().is(SwarmState.ELECTING) || world.docker().is(SwarmState.NO_LEADER);
@@ -252,7 +258,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         Quorum remaining;
         if (proposal.action() == Action.DEMOTE) {
             remaining = Quorum.ofReachable(Manager.without(managers, proposal.subject()));
-        } else if (withdrawsOwnVote && !discardsFork(proposal, world)) {
+        } else if (withdrawsOwnVote && !leavesOutdatedSide(proposal, world)) {
             remaining = Quorum.of(managers, manager -> manager.isReachable() && keepsVoting(manager, proposal, world));
         } else {
             return Optional.empty();
@@ -264,8 +270,11 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                 Reason.WOULD_LOSE_QUORUM, "after " + proposal.action().label() + ": " + remaining.describe()));
     }
 
-    /** Returns whether the node leaves the outdated half of a split cluster, whose quorum may be sacrificed. */
-    private static boolean discardsFork(Plan.Act proposal, World world) {
+    /**
+     * Returns whether the node is leaving the outdated side of a split-brain, whose quorum the operator has allowed to
+     * be sacrificed.
+     */
+    private static boolean leavesOutdatedSide(Plan.Act proposal, World world) {
         return proposal.reason() == Reason.SPLIT_BRAIN_STALE
                 && world.config().heal().rejoin() == HealConfig.RejoinMode.FORCE;
     }
@@ -293,8 +302,8 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
 
     /**
      * Ensures that only one host runs a cluster-wide action at a time. Each host first announces its action and then
-     * queries its peers, so at least one of two contenders sees the other. The host with the greater node id backs
-     * off, and the other retries at once. This is the one-bit mutual exclusion algorithm of Burns and Lynch.
+     * queries its peers, so at least one of two contenders sees the other. The host with the greater node ID backs off,
+     * and the other retries at once. This is the one-bit mutual exclusion algorithm of Burns and Lynch.
      */
     private static Optional<Plan> checkTurn(Plan.Act proposal, World world) {
         if (proposal.action().scope() != Action.Scope.CLUSTER) {
@@ -305,11 +314,15 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                 .filter(report -> report.healing().intent().isPresent())
                 .min(Comparator.comparing(AgentReport::nodeId, SwarmNode.ID_ORDER))
                 .map(contender -> waitFor(contender, world))
-                .or(() -> proposal.action().step() == Action.Step.BEGINS ? checkUnderstood(world) : Optional.empty());
+                .or(() -> proposal.action().step() == Action.Step.BEGINS ? checkReadable(world) : Optional.empty());
     }
 
-    /** An unreadable report may tell of a leader or of an action. It lacks the address that would identify a manager. */
-    private static Optional<Plan> checkUnderstood(World world) {
+    /**
+     * Refuses while an agent that may belong to a manager sends reports that this version cannot decode. Such a report
+     * might announce a leader or an action. It also lacks the node's address, so any agent may be a manager's unless
+     * the agents of all managers have been identified.
+     */
+    private static Optional<Plan> checkReadable(World world) {
         boolean allManagersIdentified = Manager.endpoints(world.membership().others())
                 .allMatch(manager -> world.peers().agentAt(manager).isPresent());
         return world.peerReports(SwarmSnapshot.MAX_AGE).stream()
@@ -326,7 +339,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         return new Plan.Wait(Reason.OTHER_HOST_ACTING, contender.agent(), until);
     }
 
-    /** Returns the peers that might act on this cluster. A stopped node has no id and may belong to any cluster. */
+    /** Returns the peers that might act on this cluster. A stopped node has no ID and may belong to any cluster. */
     private static List<AgentReport> contenders(Duration maxAge, World world) {
         return world.peerReports(maxAge).stream()
                 .filter(peer -> world.isSameCluster(peer)

@@ -44,7 +44,7 @@ public sealed interface RejoinAdmission {
                         .isPresent();
     }
 
-    /** Decides on the request of the host whose former node has the given id. */
+    /** Decides on the request of the host whose former node has the given ID. */
     static RejoinAdmission decide(World world, String nodeId) {
         if (!hasFreshLeaderView(world)) {
             return new Refused(Reason.NO_LEADER, Optional.empty());
@@ -52,13 +52,13 @@ public sealed interface RejoinAdmission {
         if (!Readmission.mayRejoin(world, nodeId)) {
             return new Refused(Reason.REJOIN_REJECTED, "the node has not dropped out of the Swarm");
         }
-        // Rejoining stops the node's tasks and changes its id. That must not separate a service from its data, or
-        // break a placement constraint.
+        // Rejoining stops the node's tasks and changes its ID. That must not separate a service from its data, or break
+        // a placement constraint.
         Optional<Plan> prerequisite = RejoinRule.planBeforeLeave(world, nodeId);
         if (prerequisite.isPresent()) {
             return refusalFor(prerequisite.get());
         }
-        // The former node still counts towards the quorum, so one more member could put the majority at risk.
+        // The former node still counts toward the quorum, so one more member could put the majority at risk.
         if (Readmission.mustDemoteFirst(world, nodeId)) {
             return refusalUntilDemoted(world, nodeId);
         }

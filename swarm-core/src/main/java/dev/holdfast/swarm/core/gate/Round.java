@@ -58,7 +58,7 @@ public record Round(
         return new Round(world, plans, proposals, intervals);
     }
 
-    /** Returns whether no rule wants to act or waits for something. */
+    /** Returns whether no rule proposes an action or is waiting for something. */
     public boolean isCalm() {
         return pendingActions.isEmpty() && plans.values().stream().noneMatch(Plan.Wait.class::isInstance);
     }

@@ -12,13 +12,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The part of an {@link AgentReport} that describes how well a host can serve each virtual address. Agents
- * compare these reports to move an address to a host where the service behind it works. Lists are truncated to
- * fit into one message.
+ * The part of an {@link AgentReport} that describes how well a host can serve each VIP. Agents compare these reports to
+ * move a VIP to a host where the service behind it works. Lists are truncated to fit into one message.
  *
- * @param routers the virtual addresses that the host knows
- * @param claims the addresses that the host's containers claim by label
- * @param paths what the hosts measure, as the host last learned it
+ * @param routers the VIPs that the host knows
+ * @param claims the VIPs that the host's containers claim by label
+ * @param paths the ports that the agents probe, as this host last learned them
  * @param updatingPorts the ports that an update is taking out of service; known only with a Swarm leader
  * @param portProbes the results of this host's probes of ports
  * @param overlayProbes the results of this host's tests of the overlay, by the name of the other agent
@@ -35,7 +34,7 @@ public record AddressReport(
             new AddressReport(List.of(), List.of(), Optional.empty(), List.of(), List.of(), Map.of());
     /** The maximum number of routers, and of claims. */
     public static final int MAX_ADDRESSES = 64;
-    /** The maximum number of ports that are considered for one address. */
+    /** The maximum number of ports that are considered for one VIP. */
     public static final int MAX_PORTS = 16;
 
     /** The maximum number of host addresses that one host probes, including its own. */
@@ -60,7 +59,7 @@ public record AddressReport(
                 .toList();
     }
 
-    /** Returns the host's role in the VRRP election for the address. */
+    /** Returns the host's role in the VRRP election for the VIP. */
     public ElectionRole roleFor(String address) {
         return routers.stream()
                 .filter(router -> router.address().equals(address))
@@ -69,7 +68,7 @@ public record AddressReport(
                 .orElse(ElectionRole.OUT);
     }
 
-    /** Returns the state of the host's best container for the address. */
+    /** Returns the state of the host's best container for the VIP. */
     public Claimant.State claimStateFor(String address) {
         return bestState(claims.stream().filter(claim -> claim.address().equals(address)));
     }
@@ -79,7 +78,7 @@ public record AddressReport(
         return claims.map(Claim::state).min(Comparator.naturalOrder()).orElse(Claimant.State.DOWN);
     }
 
-    /** Returns the host's own address in the network of a virtual address, where other hosts probe its ports. */
+    /** Returns the host's own address on the network of a VIP, where other hosts probe its ports. */
     public Optional<String> hostAddress(String address) {
         return routers.stream()
                 .filter(router -> router.address().equals(address))
@@ -87,7 +86,7 @@ public record AddressReport(
                 .flatMap(Router::hostAddress);
     }
 
-    /** Returns the host's own addresses in the networks of all its virtual addresses. */
+    /** Returns the host's own addresses in the networks of all its VIPs. */
     public Stream<String> hostAddresses() {
         return routers.stream()
                 .flatMap(router -> router.hostAddress().stream())
@@ -96,46 +95,46 @@ public record AddressReport(
     }
 
     /**
-     * The virtual router for one address on one host.
+     * The virtual router for one VIP on one host.
      *
      * @param hostAddress the host's own address in the same network, if it has one
      */
     public record Router(String address, Kind kind, ElectionRole role, Optional<String> hostAddress) {}
 
-    /** The origin of a virtual address. */
+    /** The origin of a VIP. */
     public enum Kind {
-        /** The address belongs to a configured VRRP instance with {@code track.swarm}. Some host always holds it. */
+        /** The VIP belongs to a configured VRRP instance with {@code track.swarm}. It always has a MASTER. */
         CONFIGURED,
-        /** The address belongs to a configured VRRP instance, and containers may also claim it. */
+        /** The VIP belongs to a configured VRRP instance, and containers may also claim it. */
         SHARED,
-        /** The address exists only for containers to claim. */
+        /** The VIP exists only for containers to claim. */
         SERVICE,
-        /** Containers may claim the address, but this host cannot create a VRRP instance for it. */
+        /** Containers may claim the VIP, but this host cannot create a VRRP instance for it. */
         UNUSABLE
     }
 
-    /** A host's role in the VRRP election for an address. */
+    /** A host's role in the VRRP election for a VIP. */
     public enum ElectionRole {
         /** The host is MASTER. */
         HOLDER,
         /** The host is BACKUP and ready to take over. */
         STANDBY,
-        /** The host takes the address only if no other host does. */
+        /** The host takes the VIP only if no other host does. */
         LAST_RESORT,
         /** The host does not take part in the election. */
         OUT;
 
-        /** Returns whether other hosts can rely on this host to take the address. */
+        /** Returns whether other hosts can rely on this host to take the VIP. */
         public boolean isCandidate() {
             return this == HOLDER || this == STANDBY;
         }
     }
 
     /**
-     * A container's claim to an allowed address. See {@link Claimant}.
+     * A container's claim to an allowed VIP. See {@link Claimant}.
      *
      * @param ports the container's TCP ports that other hosts can probe
-     * @param publishedPorts its TCP and UDP ports at the address; empty on the host network and the ingress network
+     * @param publishedPorts its TCP and UDP ports at the VIP; empty on the host network and the ingress network
      */
     public record Claim(
             String address, String service, Claimant.State state, List<Integer> ports, List<Integer> publishedPorts) {
@@ -149,11 +148,12 @@ public record AddressReport(
     public record UpdatingPort(String agent, int port) {}
 
     /**
-     * The paths from clients to the Swarm's services. Only a manager with a leader can list them, so the agents pass
-     * them on.
+     * The ports through which traffic reaches the Swarm's services, and which the agents therefore probe. Only a
+     * manager with a leader can list them, so the agents pass them on to each other.
      *
      * @param ports the TCP ports by which the hosts are compared
-     * @param meshPorts those of them that are in the ingress mesh, and one more of the mesh that stands for the rest
+     * @param meshPorts the compared ports that use the ingress routing mesh, plus the lowest ingress port, which
+     *     represents all others
      * @param overlayPort the UDP port of the overlay networks; empty if no service uses one
      */
     public record ClientPaths(List<Integer> ports, List<Integer> meshPorts, Optional<Integer> overlayPort) {

@@ -14,11 +14,11 @@ import java.util.stream.Collectors;
 
 /**
  * The state that each agent sends to all other agents every second. Agents use these reports to decide which host
- * heals the Swarm, and which host should hold each virtual address.
+ * recovers the Swarm, and which host should own each VIP.
  *
  * @param agent the agent's unique name, from {@code holdfast.node}
- * @param master whether the agent is the VRRP MASTER of a virtual address
- * @param serving how well the host can serve each virtual address
+ * @param master whether the agent is the VRRP MASTER of a VIP
+ * @param serving how well the host can serve each VIP
  */
 public record AgentReport(
         String agent,
@@ -33,10 +33,10 @@ public record AgentReport(
      *
      * @param state the node's state; empty if the agent has no recent poll of Docker
      * @param stateMillis how long the node has been in that state
-     * @param nodeId the node's id; empty outside a Swarm
+     * @param nodeId the node's ID; empty outside a Swarm
      * @param nodeAddress the node's address in the Swarm; empty outside a Swarm
-     * @param clusterId the id of the node's cluster; empty until Docker has reported it
-     * @param leaderId the node id of the leader, if the node sees one
+     * @param clusterId the ID of the node's cluster; empty until Docker has reported it
+     * @param leaderId the node ID of the leader, if the node sees one
      * @param stateVersion the version of the node's Raft state
      * @param lastLogIndex the last index in the Raft log on disk; 0 unless the leader is lost and the log is readable
      */
@@ -64,9 +64,9 @@ public record AgentReport(
     /**
      * The task containers on the agent's host. The components are limited, so that a report fits into one message.
      *
-     * @param runningServices the ids of the services that have a container on the host; not reported by a manager
-     *     that sees a leader and that Holdfast has not drained, or if there are too many
-     * @param dataLocations where the containers store their data, by service id, if that is known
+     * @param runningServices the IDs of the services that have a container on the host; not reported by a manager that
+     *     sees a leader and that Holdfast has not drained, or if there are too many
+     * @param dataLocations where the containers store their data, by service ID, if that is known
      * @param sharedVolumes the services of which two containers are using, or have recently used, the same local data
      */
     public record Containers(
@@ -108,15 +108,17 @@ public record AgentReport(
     }
 
     /**
-     * The state of the agent's healer.
+     * The state of self-healing on the agent.
      *
      * @param policy the agent's policy, which can differ from host to host
      * @param intent the action that the agent is running on the cluster or has just run, for which other agents wait
      * @param blocker the reason, if any, why the agent could not heal now
-     * @param foreignForce the last known force that no agent made
-     * @param forces the agent's own last force, and any force that superseded its Raft state
-     * @param clearedForRestart the ids of the nodes that this manager holds for a restart of Docker, and that may restart now
-     * @param needsRestart whether this node asks to be drained, so that it can restart a Docker that is cut off from the gossip
+     * @param foreignForce the last known forced recovery that was not performed by an agent
+     * @param forces the agent's own last forced recovery, and any forced recovery that superseded its Raft state
+     * @param clearedForRestart the IDs of the nodes that this manager has paused or drained for a restart of Docker,
+     *     and that may restart now
+     * @param needsRestart whether this node is asking to be drained, so that it can restart a Docker daemon that has
+     *     dropped out of the gossip
      */
     public record Healing(
             HealMode policy,
@@ -136,7 +138,7 @@ public record AgentReport(
                 /* needsRestart= */ false);
     }
 
-    /** Returns the stand-in for a report that can't be decoded. It tells only that the agent is alive. */
+    /** Returns the substitute for a report that cannot be decoded. It only shows that the agent is alive. */
     public static AgentReport notUnderstood(String agent) {
         Healing blocked = new Healing(
                 HealMode.GUARDED,

@@ -3,19 +3,18 @@ package dev.holdfast.swarm.core.peer;
 import java.net.InetAddress;
 
 /**
- * A virtual IP address that the operator allows containers to claim with the label {@code holdfast.address}.
- * Entries are replicated in the {@link MemberList}. A revoked address remains as a tombstone, so that merging a
- * stale list cannot allow it again.
+ * A VIP that the operator allows containers to claim with the label {@code holdfast.address}. Entries are replicated in
+ * the {@link MemberList}. A revoked VIP remains as a tombstone, so that merging a stale list cannot allow it again.
  *
- * @param address the address, in the format of {@link InetAddress#getHostAddress}
- * @param routerId the VRRP virtual router id for the address
- * @param generation a counter of changes, which is odd while the address is allowed and even once it is revoked
+ * @param address the VIP, in the format of {@link InetAddress#getHostAddress}
+ * @param routerId the VRRP virtual router ID for the VIP
+ * @param generation a counter of changes, which is odd while the VIP is allowed and even once it is revoked
  */
 public record AllowedAddress(String address, int routerId, long generation) {
-    /** The maximum number of addresses that are allowed at the same time. */
+    /** The maximum number of VIPs that are allowed at the same time. */
     public static final int MAX_ALLOWED = 32;
 
-    /** An odd generation that an operator's changes never reach. */
+    /** The highest generation that is kept after a token change. It is odd, and far beyond what real changes reach. */
     private static final long GENERATION_CAP = Integer.MAX_VALUE;
 
     public AllowedAddress {
@@ -25,14 +24,13 @@ public record AllowedAddress(String address, int routerId, long generation) {
         }
     }
 
-    /** Returns whether the address is currently allowed. */
+    /** Returns whether the VIP is currently allowed. */
     public boolean isAllowed() {
         return generation % 2 == 1;
     }
 
     /**
-     * Returns the newer of two entries for one address. The router id breaks ties, so that all hosts choose the same
-     * entry.
+     * Returns the newer of two entries for one VIP. The router ID breaks ties, so that all hosts choose the same entry.
      */
     AllowedAddress merge(AllowedAddress other) {
         if (generation != other.generation) {
@@ -41,7 +39,7 @@ public record AllowedAddress(String address, int routerId, long generation) {
         return routerId > other.routerId ? this : other;
     }
 
-    /** Lowers a forged generation so that it can be incremented again. The address stays allowed or revoked. */
+    /** Lowers a forged generation so that it can be incremented again. The VIP stays allowed or revoked. */
     AllowedAddress withCappedGeneration() {
         long cap = isAllowed() ? GENERATION_CAP : GENERATION_CAP + 1;
         return new AllowedAddress(address, routerId, Math.min(generation, cap));

@@ -5,22 +5,23 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The part of an {@link AgentReport} that describes past forces.
+ * The part of an {@link AgentReport} that describes past forced recoveries.
  *
- * @param secondsSinceForce the time since this agent's last force, if it has made one
- * @param recovering whether that force is recent and took effect, so that it may have cut nodes off from the gossip
- * @param superseded present if a force on another host has replaced this manager's Raft state, until an operator
- *     has redeployed or dismissed the changes that were lost
+ * @param secondsSinceForce the time since this agent's last forced recovery, if it has made one
+ * @param recovering whether that forced recovery is recent and took effect, in which case it may have isolated nodes
+ *     from the gossip
+ * @param superseded present if a forced recovery on another host has replaced this manager's Raft state, until an
+ *     operator has redeployed or dismissed the changes that were lost
  */
 public record ForceReport(Optional<Integer> secondsSinceForce, boolean recovering, Optional<Superseded> superseded) {
     public static final ForceReport EMPTY =
             new ForceReport(Optional.empty(), /* recovering= */ false, Optional.empty());
 
     /**
-     * A force by a manager that was cut off from the quorum. Its stale Raft state replaced the quorum's state, which
-     * dropped the changes that the quorum had made in the meantime.
+     * A forced recovery by a manager that was isolated from the quorum. Its stale Raft state replaced the quorum's
+     * state, which dropped the changes that the quorum had made in the meantime.
      *
-     * @param forcedBy the host of the manager that forced
+     * @param forcedBy the host of the manager that forced the new cluster
      * @param quorumHadLeader whether the quorum still had a leader at the time
      * @param droppedCount the total number of dropped changes; empty until the specs have been compared
      * @param dropped the dropped changes, truncated to fit into a message

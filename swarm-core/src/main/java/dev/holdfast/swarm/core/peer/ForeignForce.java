@@ -3,11 +3,11 @@ package dev.holdfast.swarm.core.peer;
 import java.time.Instant;
 
 /**
- * A force that was not run by Holdfast, but for example by an operator or a leftover script. Agents share it in their
- * reports and show it in the status.
+ * A forced recovery that was not run by Holdfast, but for example by an operator or a leftover script. Agents share it
+ * in their reports and show it in the status.
  *
  * @param host the host on which the new cluster was forced
- * @param epochSecond the time at which an agent noticed the force, in seconds since the Unix epoch
+ * @param epochSecond the time at which an agent noticed the forced recovery, in seconds since the Unix epoch
  */
 public record ForeignForce(String host, long epochSecond) {
     public ForeignForce {

@@ -17,7 +17,8 @@ import java.util.regex.Pattern;
  *     forgotten
  * @param revision a counter of changes to the other components within one generation
  * @param maintenance whether an operator has put the host into maintenance
- * @param absence present from the host's join, or from its agent's goodbye, until that agent runs
+ * @param absence present while the host's agent is known not to be running, because the host has just joined or the
+ *     agent has announced its shutdown
  */
 public record Member(
         String name, long generation, long revision, Details details, boolean maintenance, Optional<Absence> absence) {
@@ -43,10 +44,11 @@ public record Member(
     }
 
     /**
-     * An announced time without an agent. The host that learns of it writes it, and the agent removes it.
+     * A period during which a host's agent is expected not to be running. The host that learns of the absence records
+     * it, and the absent agent clears it when it starts.
      *
      * @param justJoined whether the agent has yet to start for the first time
-     * @param sinceEpochMillis when it began, by the clock of the host that wrote it
+     * @param sinceEpochMillis when the absence began, by the clock of the host that recorded it
      */
     public record Absence(boolean justJoined, long sinceEpochMillis) {}
 
@@ -55,9 +57,9 @@ public record Member(
      *
      * @param addresses the host's own IP addresses; the first is used for display
      * @param port the port of the host's peer channel
-     * @param unicastIds the virtual router ids for which the host needs VRRP adverts by unicast
+     * @param unicastIds the virtual router IDs for which the host needs VRRP advertisements by unicast
      * @param priority the host's lowest configured VRRP priority
-     * @param signs whether the host signs its VRRP adverts
+     * @param signs whether the host signs its VRRP advertisements
      */
     public record Details(List<String> addresses, int port, List<Integer> unicastIds, int priority, boolean signs) {
         /** The maximum number of addresses of one host. */
@@ -71,7 +73,7 @@ public record Member(
             }
         }
 
-        /** Removes an IPv6 scope and normalises the notation. */
+        /** Removes an IPv6 scope and normalizes the notation. */
         private static String canonical(String address) {
             return InetAddress.ofLiteral(address.split("%", 2)[0]).getHostAddress();
         }

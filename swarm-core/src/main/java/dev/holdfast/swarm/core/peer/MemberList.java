@@ -11,20 +11,20 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The replicated state of a Holdfast cluster: its hosts, the addresses that containers may claim, and the cluster-wide
+ * The replicated state of a Holdfast cluster: its hosts, the VIPs that containers may claim, and the cluster-wide
  * settings.
  *
  * <p>The list is an immutable state-based CRDT. Every agent keeps a replica and {@linkplain #merge merges} the other
  * agents' replicas into it in any order, so any host can make a change even while others are down. The constructor
  * keeps the newest of duplicate entries.
  *
- * <p>Each entry has a <em>generation</em>, and the higher one wins a merge. Hosts and addresses are never deleted,
- * because a stale replica would add them again. Instead, an odd generation means present, and an even generation marks
- * a <em>tombstone</em>. Within a generation, the <em>revision</em> orders the changes to a host.
+ * <p>Each entry has a <em>generation</em>, and the higher one wins a merge. Hosts and VIPs are never deleted, because a
+ * stale replica would add them again. Instead, an odd generation means present, and an even generation marks a
+ * <em>tombstone</em>. Within a generation, the <em>revision</em> orders the changes to a host.
  *
  * @param entries the hosts, sorted by name, including tombstones of forgotten hosts
- * @param signing the stage of the rollout of signed adverts, which only advances
- * @param addresses the addresses that containers may claim, including tombstones of revoked addresses
+ * @param signing the stage of the rollout of signed advertisements, which only advances
+ * @param addresses the VIPs that containers may claim, including tombstones of revoked VIPs
  * @param settings the cluster-wide settings, at most one for each key
  */
 public record MemberList(
@@ -32,18 +32,20 @@ public record MemberList(
     public static final MemberList EMPTY = new MemberList(List.of(), Signing.OFF, List.of(), List.of());
 
     /**
-     * The maximum number of hosts, and of addresses, so that the list fits into one message. Further entries are
-     * ignored.
+     * The maximum number of hosts, and of VIPs, so that the list fits into one message. Further entries are ignored.
      */
     public static final int MAX_ENTRIES = 128;
 
-    /** The stages of the rollout of signed VRRP adverts. Hosts in adjacent stages accept each other's adverts. */
+    /**
+     * The stages of the rollout of signed VRRP advertisements. Hosts in adjacent stages accept each other's
+     * advertisements.
+     */
     public enum Signing {
-        /** Signed adverts are accepted, but not sent. */
+        /** Signed advertisements are accepted, but not sent. */
         OFF,
-        /** Signed adverts are sent, but not required. */
+        /** Signed advertisements are sent, but not required. */
         STARTED,
-        /** All members sign their adverts, so unsigned adverts are rejected. */
+        /** All members sign their advertisements, so unsigned advertisements are rejected. */
         REQUIRED
     }
 
@@ -94,8 +96,8 @@ public record MemberList(
 
     /**
      * Rebuilds the list after a cluster token (the agents' shared secret) was retired, keeping the named members, the
-     * addresses and the settings. A holder of the old token could have frozen an entry with the maximum generation, so
-     * the members' generations restart, and other implausible generations are lowered.
+     * VIPs and the settings. A holder of the old token could have frozen an entry with the maximum generation, so the
+     * members' generations restart, and other implausible generations are lowered.
      *
      * @param epochMillis the current time; a setting keeps its generation unless that lies in the future
      */
@@ -105,7 +107,7 @@ public record MemberList(
                 .map(member -> new Member(
                         member.name(), /* generation= */ 1, /* revision= */ 0, member.details(), member.maintenance()))
                 .toList();
-        // Without the tombstones, a host that was down would allow revoked addresses again. The limit keeps forged
+        // Without the tombstones, a host that was down would allow revoked VIPs again. The limit keeps forged
         // tombstones from filling the list.
         Stream<AllowedAddress> tombstones =
                 addresses.stream().filter(entry -> !entry.isAllowed()).limit(MAX_ENTRIES / 2);
@@ -119,7 +121,7 @@ public record MemberList(
     }
 
     /**
-     * Returns what a host keeps when its token is replaced in a single step: the addresses and the settings.
+     * Returns what a host keeps when its token is replaced in a single step: the VIPs and the settings.
      *
      * <p>The settings' generations shrink from milliseconds to seconds. That preserves their order across hosts and
      * keeps them above the initial values, which have generation 0. But any setting made under the new token wins,
@@ -148,7 +150,7 @@ public record MemberList(
                 .orElse(this);
     }
 
-    /** Returns a copy in which the named host's agent is announced to be absent, or no longer is. */
+    /** Returns a copy with the named host's {@link Member.Absence} set or cleared. */
     public MemberList withAbsence(String name, Optional<Member.Absence> absence) {
         return entry(name)
                 .map(old -> revise(old, old.details(), old.maintenance(), absence))
@@ -166,7 +168,7 @@ public record MemberList(
                         old.name(), old.generation(), increment(old.revision()), details, maintenance, absence));
     }
 
-    /** Returns the addresses that containers may claim. */
+    /** Returns the VIPs that containers may claim. */
     public List<AllowedAddress> allowedAddresses() {
         return addresses.stream()
                 .filter(AllowedAddress::isAllowed)
@@ -174,24 +176,24 @@ public record MemberList(
                 .toList();
     }
 
-    /** Returns whether containers may claim the address. */
+    /** Returns whether containers may claim the VIP. */
     public boolean allows(InetAddress address) {
         return allowedAddresses().stream().anyMatch(entry -> entry.address().equals(address.getHostAddress()));
     }
 
-    /** Returns a copy in which containers may claim the address, or this list if the limit of addresses is reached. */
+    /** Returns a copy in which containers may claim the VIP, or this list if the limit of VIPs is reached. */
     public MemberList allow(InetAddress address, int routerId) {
         boolean isFull = allowedAddresses().size() == AllowedAddress.MAX_ALLOWED;
         return allows(address) || isFull ? this : toggle(address, routerId);
     }
 
-    /** Returns a copy in which the address is revoked. */
+    /** Returns a copy in which the VIP is revoked. */
     public MemberList disallow(InetAddress address) {
-        // A tombstone's router id is never used, so any valid id will do.
+        // A tombstone's router ID is never used, so any valid ID will do.
         return allows(address) ? toggle(address, /* routerId= */ 1) : this;
     }
 
-    /** Increments the address's generation, which switches it between allowed and revoked. */
+    /** Increments the VIP's generation, which switches it between allowed and revoked. */
     private MemberList toggle(InetAddress address, int routerId) {
         String text = address.getHostAddress();
         long generation = addresses.stream()
@@ -294,7 +296,7 @@ public record MemberList(
         return stage.compareTo(signing) > 0 ? new MemberList(entries, stage, addresses, settings) : this;
     }
 
-    /** Returns a copy that requires signed adverts if all members send them, and otherwise this list. */
+    /** Returns a copy that requires signed advertisements if all members send them, and otherwise this list. */
     public MemberList finishSigning() {
         boolean allSign = members().stream().allMatch(member -> member.details().signs());
         return signing == Signing.STARTED && allSign ? advanceSigningTo(Signing.REQUIRED) : this;

@@ -50,9 +50,9 @@ public sealed interface PeerReply {
     /** No valid reply arrived. The caller creates this value locally; it is never sent. */
     record NoAnswer(String detail) implements PeerReply {}
 
-    // Healing and rejoining the Swarm.
+    // Quorum recovery and rejoining the Swarm.
 
-    /** The state that agents exchange every second, on which healing decisions are based. */
+    /** The state that agents exchange every second, on which self-healing decisions are based. */
     record Report(AgentReport report) implements PeerReply {}
 
     /** Whether the peer could connect to the Swarm manager that the caller asked it to probe. */
@@ -86,7 +86,10 @@ public sealed interface PeerReply {
             REACHABLE,
             /** A Raft member that the leader does not reach. */
             UNREACHABLE,
-            /** Neither a full manager nor a real worker: a manager outside Raft, or one demoted only to rejoin. */
+            /**
+             * A node that has the manager role but is not a Raft member, or that was demoted only so that it can
+             * rejoin.
+             */
             MANAGER_NOT_IN_RAFT,
             /** A worker by role. */
             WORKER,
@@ -117,7 +120,7 @@ public sealed interface PeerReply {
     /**
      * The peer's member list, after it has merged the caller's.
      *
-     * @param tokenIds the ids of the cluster tokens (the shared secrets of the agents) that were valid while this list
+     * @param tokenIds the IDs of the cluster tokens (the shared secrets of the agents) that were valid while this list
      *     was written. The receiver does not merge a list from a token that it has retired, since that token may have
      *     leaked
      */
@@ -166,10 +169,10 @@ public sealed interface PeerReply {
     /**
      * The peer's prediction of whether it would force a new cluster after a hypothetical failure.
      *
-     * @param afterSeconds the time from the failure to the force
+     * @param afterSeconds the time from the failure to the forced recovery
      * @param delay the reason, if any, for waiting longer than {@code swarm.heal.hold}
-     * @param delegate the agent, if any, that the peer would ask to heal instead
-     * @param restartObstacle why the peer would not restart Docker after the force, if so
+     * @param delegate the agent, if any, that the peer would ask to recover the Swarm instead
+     * @param restartObstacle why the peer would not restart Docker after the forced recovery, if so
      */
     record Forecast(
             Verdict verdict,
@@ -184,11 +187,13 @@ public sealed interface PeerReply {
         public enum Verdict implements LabelledEnum {
             /** The peer would force a new cluster. */
             FORCE,
-            /** A force would be safe, but the peer's policy is {@code observe}, so it would only report that. */
+            /**
+             * A forced recovery would be safe, but the peer's policy is {@code observe}, so it would only report that.
+             */
             WOULD_FORCE,
-            /** The peer would refuse to force, because that would be unsafe or impossible. */
+            /** The peer would refuse to force a new cluster, because that would be unsafe or impossible. */
             REFUSE,
-            /** The peer would see no need to force, or would not be responsible. */
+            /** The peer would see no need for a forced recovery, or would not be responsible. */
             NOTHING_TO_DO,
             /** The peer was still waiting at the end of its simulation, or gave no forecast. */
             UNKNOWN

@@ -19,7 +19,7 @@ public sealed interface PeerRequest {
     /** Announces that the caller is shutting down on purpose, possibly together with its host. */
     record Leaving() implements PeerRequest {}
 
-    /** Announces that an operator has handed over the caller's virtual address, for example for maintenance. */
+    /** Announces that an operator has handed over the caller's VIP, for example for maintenance. */
     record HandedOver() implements PeerRequest {}
 
     /** Announces that an operator has ended the caller's maintenance. */
@@ -38,9 +38,9 @@ public sealed interface PeerRequest {
      *
      * @param from an address of the caller
      * @param to an address of the peer
-     * @param token an id that all rounds of one test share
+     * @param token an ID that all rounds of one test share
      * @param round the number of the round, starting at 0
-     * @param wanted the ids of the test packets that the peer should send
+     * @param wanted the IDs of the test packets that the peer should send
      */
     record Probe(String from, String to, int token, int round, List<String> wanted) implements PeerRequest {}
 
@@ -59,7 +59,7 @@ public sealed interface PeerRequest {
     /**
      * Asks a manager to prepare the Swarm for the caller's rejoin. The reply is {@link PeerReply.Admitted}.
      *
-     * @param formerNodeId the node id that the caller had as a manager
+     * @param formerNodeId the node ID that the caller had as a manager
      * @param proof an HMAC that proves that the caller has the manager join token, without revealing it
      */
     record Readmit(String formerNodeId, String proof) implements PeerRequest {}
@@ -71,14 +71,14 @@ public sealed interface PeerRequest {
     record Dismiss() implements PeerRequest {}
 
     /**
-     * Authorises the peer, which has newer Raft state, to heal the Swarm for the next 15 seconds as if it were the
+     * Authorizes the peer, which has newer Raft state, to recover the Swarm for the next 15 seconds as if it were the
      * VRRP MASTER.
      */
     record Heal() implements PeerRequest {}
 
     /**
-     * Warns that the leader is about to stop these tasks on the peer's host, so that the peer can hand over their
-     * virtual addresses first.
+     * Warns that the leader is about to stop these tasks on the peer's host, so that the peer can hand over their VIPs
+     * first.
      */
     record TasksEnd(List<String> tasks) implements PeerRequest {}
 
@@ -88,7 +88,7 @@ public sealed interface PeerRequest {
     /**
      * Exchanges member lists. The reply is {@link PeerReply.Members}.
      *
-     * @param tokenIds the ids of the cluster tokens (the shared secrets of the agents) that were valid while this list
+     * @param tokenIds the IDs of the cluster tokens (the shared secrets of the agents) that were valid while this list
      *     was written. The receiver does not merge a list from a token that it has retired, since that token may have
      *     leaked
      */
@@ -104,8 +104,8 @@ public sealed interface PeerRequest {
      * Asks what the peer would do after a hypothetical failure, without side effects. The reply is
      * {@link PeerReply.Forecast}.
      *
-     * @param master whether the peer would hold a virtual address
-     * @param askedBy the VRRP MASTER, if any, that would ask the peer to heal
+     * @param master whether the peer would own a VIP
+     * @param askedBy the VRRP MASTER, if any, that would ask the peer to recover the Swarm
      */
     record WhatIf(HypotheticalLoss loss, boolean master, Optional<String> askedBy) implements PeerRequest {}
 }

@@ -2,9 +2,10 @@ package dev.holdfast.swarm.core.peer;
 
 /**
  * The version of a manager's Raft state. Agents compare versions to find which of two disconnected managers has the
- * newer state. The epoch is compared first, because Raft indexes diverge after a force.
+ * newer state. The epoch is compared first, because Raft indexes diverge after a forced recovery.
  *
- * @param epoch the sequence number of the last force, by any agent, in this state's history; 0 before the first
+ * @param epoch the sequence number of the last forced recovery, by any agent, in this state's history; 0 before the
+ *     first
  * @param index the highest Raft index that this node reported while it had a leader; 0 if it never had one
  */
 public record StateVersion(long epoch, long index) implements Comparable<StateVersion> {

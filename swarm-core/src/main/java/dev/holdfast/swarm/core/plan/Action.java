@@ -18,8 +18,8 @@ import java.util.stream.Stream;
  * <p>Most actions are steps of one of two procedures:
  *
  * <ul>
- *   <li>A heal forces a new cluster. That breaks the overlay networks, so the agent then drains nodes, restarts
- *       Docker, reactivates the nodes, and restores the containers and services that these steps disturbed.
+ *   <li>A quorum recovery forces a new cluster. That breaks the overlay networks, so the agent then drains nodes,
+ *       restarts Docker, reactivates the nodes, and restores the containers and services that these steps disturbed.
  *   <li>A rejoin brings back a manager that has dropped out. Its host leaves the Swarm, joins as a new node, and
  *       restores its labels and network attachments. The old node is demoted and removed.
  * </ul>
@@ -28,7 +28,7 @@ public enum Action implements LabelledEnum {
     /** Forces a new cluster after the quorum is lost, which makes this node the only manager. */
     FORCE(Operation.Force.class, Scope.CLUSTER, new Limit(30, Duration.ZERO), Step.BEGINS, Risk.STOPS_TASKS),
 
-    // After a force, and when a node returns.
+    // After a forced recovery, and when a node returns.
     /** Drains the lost nodes, or a node whose Docker daemon is about to be restarted. */
     DRAIN(Operation.Drain.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES, Risk.STOPS_TASKS),
     /**
@@ -152,7 +152,10 @@ public enum Action implements LabelledEnum {
      * @param backoff the delay after a failure, which doubles with each consecutive failure, four times at most
      */
     public record Limit(int perHour, Duration backoff) {
-        /** For steps that race Swarm's scheduler. The limit lets retries go on for as long as Docker rejects them. */
+        /**
+         * The limit for steps that must finish before Swarm's scheduler acts. It is high enough that retries can
+         * continue for as long as Docker rejects the call.
+         */
         private static final Limit URGENT = new Limit(480, Duration.ofMillis(500));
 
         private static final Duration DEFAULT_BACKOFF = Duration.ofSeconds(30);

@@ -22,19 +22,19 @@ import java.util.Set;
 public sealed interface Operation {
 
     /**
-     * Returns the id or name of the object that the operation changes. Rate limits are counted per subject;
-     * operations without a specific target share the empty string.
+     * Returns the ID or name of the object that the operation changes. Rate limits are counted per subject; operations
+     * without a specific target share the empty string.
      */
     default String subject() {
         return "";
     }
 
-    /** Returns the ids of the tasks that the operation stops. */
+    /** Returns the IDs of the tasks that the operation stops. */
     default Set<String> tasks() {
         return Set.of();
     }
 
-    /** Returns the ids of the nodes that the operation drains or pauses. */
+    /** Returns the IDs of the nodes that the operation drains or pauses. */
     default List<String> nodeIds() {
         return List.of();
     }
@@ -57,13 +57,14 @@ public sealed interface Operation {
      * Runs {@code docker swarm init --force-new-cluster}, which makes this node the only manager of its cluster.
      *
      * @param request the arguments of the Docker API call
-     * @param nodeId this node's id
-     * @param epoch the number of forces in the history of this node's Raft state, including this force
+     * @param nodeId this node's ID
+     * @param epoch the number of forced recoveries in the history of this node's Raft state, including this forced
+     *     recovery
      * @param daemonRunId identifies the current run of the Docker daemon, if known, so that a restart can be
      *     detected
-     * @param lostNodes the ids of the nodes that show no sign of life
-     * @param tasks the ids of the local tasks that the force stops
-     * @param pins the pins to apply immediately after the force
+     * @param lostNodes the IDs of the nodes that are unreachable
+     * @param tasks the IDs of the local tasks that the forced recovery stops
+     * @param pins the pins to apply immediately after the forced recovery
      * @param hasUnnamedVolumes whether any of the stopped tasks has anonymous volumes, which are preserved first
      */
     record Force(
@@ -77,7 +78,7 @@ public sealed interface Operation {
             boolean hasUnnamedVolumes)
             implements Operation {}
 
-    // Recovery after a force.
+    // Repairs after a forced recovery.
 
     /** Drains these nodes, in this order. */
     record Drain(List<String> nodeIds, Set<String> tasks) implements Operation {}
@@ -97,19 +98,19 @@ public sealed interface Operation {
     record RestartDocker(Set<String> tasks, List<StandaloneContainer> containers, Optional<String> daemonRunId)
             implements Operation {}
 
-    /** Reactivates a node that Holdfast has drained or paused. The subject is the node id. */
+    /** Reactivates a node that Holdfast has drained or paused. The subject is the node ID. */
     record Activate(String subject) implements Operation {}
 
-    /** Stops a standalone container. The subject is the container id. */
+    /** Stops a standalone container. The subject is the container ID. */
     record StopContainer(String subject) implements Operation {}
 
-    /** Starts a standalone container. The subject is the container id. */
+    /** Starts a standalone container. The subject is the container ID. */
     record StartContainer(String subject) implements Operation {}
 
-    /** Replaces the tasks of a service. The subject is the service id. */
+    /** Replaces the tasks of a service. The subject is the service ID. */
     record StartService(String subject) implements Operation {}
 
-    /** Adds or removes the constraint that makes Swarm replace pending tasks. The subject is the service id. */
+    /** Adds or removes the constraint that makes Swarm replace pending tasks. The subject is the service ID. */
     record Requeue(String subject, boolean add) implements Operation {}
 
     // Repairs in the kernel.
@@ -132,7 +133,7 @@ public sealed interface Operation {
      *
      * @param formerNode this node's identity before it leaves
      * @param setup the settings to restore after the join
-     * @param epoch the epoch (count of forces) of the cluster that this node is going to join
+     * @param epoch the epoch (count of forced recoveries) of the cluster that this node is going to join
      */
     record Leave(OwnNode formerNode, NodeSetup setup, long epoch) implements Operation {}
 
@@ -157,7 +158,7 @@ public sealed interface Operation {
     /** Marks the rejoin as complete in the journal, so that the agent does not undo a later manual leave. */
     record EndRejoin() implements Operation {}
 
-    // Changes to other nodes. The subject is the node id.
+    // Changes to other nodes. The subject is the node ID.
 
     /** Demotes a manager to a worker. */
     record Demote(String subject) implements Operation {}

@@ -13,7 +13,9 @@ public enum RequiredPolicy {
      * requested, or that finishes or undoes something that Holdfast has already started.
      */
     ANY,
-    /** The action starts a repair that cannot cause split-brain, so it runs under {@code manual} and {@code guarded}. */
+    /**
+     * The action starts a repair that cannot cause split-brain, so it runs under {@code manual} and {@code guarded}.
+     */
     AT_LEAST_MANUAL,
     /** The action forces a new cluster without an operator's request, so it runs only under {@code guarded}. */
     GUARDED;

@@ -11,7 +11,7 @@ public enum HoldReason implements LabelledEnum {
     NODE_MAY_BE_DOWN(Reason.NODE_MAY_BE_DOWN),
     /** A task that Swarm has replaced, or is about to replace, may still be running on the node. */
     OLD_TASKS_RUNNING(Reason.OLD_TASKS_RUNNING),
-    /** The node's agent needs to restart Docker, because the node is cut off from the overlay networks. */
+    /** The node's agent needs to restart Docker, because the node is isolated from the overlay networks. */
     RESTART_NEEDED(Reason.RESTART_NEEDED);
 
     private final Reason reason;

@@ -5,8 +5,8 @@ import dev.holdfast.swarm.core.config.HealMode;
 import java.util.Optional;
 
 /**
- * Why the healer acts, waits or refuses to act. The {@linkplain #label label} identifies the reason in the
- * status, the log, the journal and metrics, and the {@linkplain #text text} explains it to users.
+ * Why the agent acts, waits or refuses to act. The {@linkplain #label label} identifies the reason in the status, the
+ * log, the journal and metrics, and the {@linkplain #text text} explains it to users.
  *
  * <p>Each text is a clause without a final period, so that it can follow a colon. The texts use the terms of
  * {@code docs/glossary.md}.
@@ -26,7 +26,7 @@ public enum Reason implements LabelledEnum {
     /** An operator ran {@code holdfast heal now}. The gate skips its policy, rate limit and turn checks. */
     OPERATOR_REQUEST("an operator requested this recovery"),
 
-    // Healing: nothing to do, or something to wait for.
+    // Quorum recovery: there is nothing to do, or something to wait for.
 
     /** {@code swarm.enabled = false}. */
     DISABLED("self-healing is disabled"),
@@ -40,24 +40,26 @@ public enum Reason implements LabelledEnum {
             "the Swarm has had no leader since Docker or the host started, and the other managers may still be starting"),
     /** A manager has just become reachable again, and may belong to a cluster that was forced elsewhere. */
     RETURN_GRACE("another manager has just returned; if it has a leader, this node will rejoin automatically"),
-    /** A manager has just become unreachable. Managers close their ports for a while after a force elsewhere. */
+    /**
+     * A manager has just become unreachable. Managers close their ports for a while after a forced recovery elsewhere.
+     */
     MANAGER_RECENTLY_LOST(
             "another manager has just stopped responding, and may be joining a cluster that was recovered on another host"),
     BETTER_CANDIDATE("another manager has newer Swarm state and should perform the recovery"),
     RECOVERY_DELEGATED("this MASTER cannot perform the recovery, so it has asked another host to do so"),
-    /** An unreachable manager seems to have newer Raft state, which a force on this host would discard. */
+    /** An unreachable manager seems to have newer Raft state, which a forced recovery on this host would discard. */
     NEWER_STATE_UNREACHABLE(
             "this host's Swarm state is outdated; waiting for the manager with the newer state to return"),
-    /** The services keep running without a leader, so a force can wait. */
+    /** The services keep running without a leader, so a forced recovery can wait. */
     SERVICES_STILL_RUNNING(
             "waiting for the other managers to return, because a forced recovery would interrupt the services that are still running"),
-    /** A manager's outage is planned: a shutdown, a handover of its address, or a restart of Docker. */
+    /** A manager's outage is planned: a shutdown, a handover of its VIP, or a restart of Docker. */
     PLANNED_OUTAGE("a manager was taken offline deliberately and is expected to return"),
     BACKOFF("backing off, because the previous attempt did not succeed"),
     COOLDOWN("automatic recovery is paused after too many consecutive forced recoveries"),
     QUORUM_LOST("the Swarm has lost its quorum and cannot elect a leader"),
 
-    // Healing: why a MASTER does not force although the Swarm is unhealthy.
+    // Quorum recovery: why a MASTER does not force a new cluster although the Swarm is unhealthy.
 
     /**
      * {@link ConnectionFault#NOT_RUNNING}, {@link ConnectionFault#NO_ANSWER} or
@@ -78,7 +80,9 @@ public enum Reason implements LabelledEnum {
     /** This host's IP address has changed, but the other managers still use the old one. */
     ADDRESS_CHANGED(
             "the host no longer has the IP address that the Swarm has on record for it, so other managers could not rejoin safely after a forced recovery"),
-    /** Docker rejects all Swarm commands, after a force that had a wrong address or did not finish in time. */
+    /**
+     * Docker rejects all Swarm commands, after a forced recovery that had a wrong address or did not finish in time.
+     */
     DOCKER_STUCK("Docker has stopped its Swarm node, and rejects all Swarm commands until it is restarted"),
     /** Raft's files are damaged, or older than what the leader has from this node. */
     RAFT_STATE_DAMAGED("the node's Swarm state is damaged or was restored from an old backup"),
@@ -120,20 +124,20 @@ public enum Reason implements LabelledEnum {
     /** Loopback, unspecified or multicast. */
     ADVERTISE_ADDRESS_UNUSABLE("other hosts cannot reach the advertise address"),
     DATA_AT_RISK("a stateful service could start on a host that does not have its data"),
-    /** The helper process that pins services to their data during a force could not be started. */
+    /** The helper process that pins services to their data during a forced recovery could not be started. */
     NO_PIN_WATCHDOG("the watchdog process that pins stateful services during a forced recovery could not be started"),
     DATA_UNKNOWN(
             "this agent does not know where the services were running, so a stateful service could start without its data after a forced recovery"),
-    /** The state directory cannot be written: a force would leave no trace and could not be counted. */
+    /** The state directory cannot be written: a forced recovery would leave no trace and could not be rate-limited. */
     STATE_NOT_SAVED("the agent cannot read or write its state directory"),
-    /** The policy is {@link HealMode#OBSERVE}. An operator can still heal by hand. */
+    /** The policy is {@link HealMode#OBSERVE}. An operator can still run {@code holdfast heal now}. */
     POLICY_OBSERVE("the policy is observe, so Holdfast makes no automatic changes"),
     /** The policy is {@link HealMode#MANUAL}, so a forced recovery waits for an operator. */
     POLICY_MANUAL("the policy is manual, so a forced recovery waits for holdfast heal now"),
-    /** A reload of the configuration has cancelled an operator's request to heal. */
+    /** A reload of the configuration has canceled an operator's recovery request. */
     OPERATOR_REQUEST_CANCELLED("the configuration or the policy changed after the recovery was requested"),
 
-    // Recovery of services and networks after a force.
+    // Recovery of services and networks after a forced recovery.
 
     RECOVERING("Docker must be restarted after a forced recovery to restore its overlay networks"),
     OVERLAY_PARTITIONED("a node is isolated from the overlay networks until its Docker daemon is restarted"),
@@ -162,20 +166,22 @@ public enum Reason implements LabelledEnum {
     REACHABLE_FROM_LEADER("the leader can reach this manager, so no repair is needed"),
 
     MANAGER_NOT_IN_RAFT("the leader lists this node as a manager, but it is not a Raft member"),
-    /** A force on another host continued from Raft state that does not contain this node. */
+    /** A forced recovery on another host continued from Raft state that does not contain this node. */
     EVICTED("a new cluster was forced on another host without this node, which was never demoted"),
     /** The node's Raft instance does not start. */
     ERROR("this node reports an error, and the leader cannot reach it"),
-    /** The cluster has split, and this node is in the half with the older Raft state. */
+    /** There is a split-brain, and this node is on the side with the older Raft state. */
     SPLIT_BRAIN_STALE("a new cluster was forced on another host, so this node's Swarm state is outdated"),
-    /** Both halves of a split cluster have forced. This half rejoins the other if no object would be lost. */
+    /**
+     * Both sides of a split-brain have forced a new cluster. This side rejoins the other if no object would be lost.
+     */
     SPLIT_BRAIN_BOTH_FORCED(
             "two hosts have each forced a new cluster (split-brain), and this side rejoins the other if their contents are identical"),
     REJOINING("the node is leaving the Swarm in order to rejoin it"),
     CHANGE_IN_PROGRESS("another change is in progress"),
     /** The Raft membership has changed recently, so the next change waits. */
     STABILIZING("waiting 30 s for the last change of managers to take effect"),
-    /** A host gets a new node id when it rejoins, and its former node stays in {@code docker node ls}. */
+    /** A host gets a new node ID when it rejoins, and its former node stays in {@code docker node ls}. */
     STALE_NODE_ENTRY("a host that rejoined the Swarm has left a stale node entry behind"),
 
     LABELS_WOULD_BE_LOST("a stale node entry cannot be removed, because it has labels that the host's new entry lacks"),
@@ -187,15 +193,15 @@ public enum Reason implements LabelledEnum {
     REJOIN_DISABLED("automatic rejoining is disabled by swarm.heal.rejoin = off"),
     NO_PEER_SEES_LEADER("no other agent sees a leader of this Swarm"),
     NODE_ID_LOST("Docker has lost its node ID, and no other agent sees a leader to rejoin"),
-    /** Both halves of a split cluster have gone through the same number of forces, so neither is outdated. */
+    /** Both sides of a split-brain have been through the same number of forced recoveries, so neither is outdated. */
     SPLIT_BRAIN_TIED("the Swarm has two leaders (split-brain), and neither side has the newer state"),
-    /** This half of a split cluster is outdated, but still works with several managers. */
+    /** This side of a split-brain is outdated, but still has a quorum of several managers. */
     SPLIT_BRAIN_HAS_QUORUM(
             "this side of the split-brain is outdated but has a working quorum of several managers, so it is discarded only with swarm.heal.rejoin = force"),
-    /** Leaving this half of a split cluster would lose services, secrets or other objects. */
+    /** Leaving this side of a split-brain would lose services, secrets or other objects. */
     OBJECTS_WOULD_BE_LOST(
             "this side of the split-brain has objects that are missing or different on the other side, so it is discarded only with swarm.heal.rejoin = force"),
-    /** The objects in the two halves of a split cluster could not be compared. */
+    /** The objects on the two sides of a split-brain could not be compared. */
     INVENTORY_UNKNOWN("the two sides of the split-brain could not be compared, so rejoining might lose changes"),
     JOIN_AWAITS_OLD_TASKS("this node has left the Swarm, and will rejoin once its old tasks have stopped"),
     REJOIN_REJECTED("the node is not allowed to rejoin automatically"),
@@ -226,7 +232,7 @@ public enum Reason implements LabelledEnum {
     /** A node is paused or drained so that its agent can restart Docker. */
     RESTART_NEEDED("the node is isolated from the overlay networks, and its agent needs to restart Docker"),
     CANNOT_DRAIN("a node needs to be drained, but Holdfast cannot do that safely"),
-    /** A node that Holdfast has paused or drained is under no hold anymore, so it is activated. */
+    /** A node that Holdfast has paused or drained is no longer under any hold, so it is activated. */
     HOLDS_ENDED("the node no longer needs to be paused or drained, so it may take new tasks"),
     /** Pins that another host added are removed. */
     PIN_LEFT_OVER(

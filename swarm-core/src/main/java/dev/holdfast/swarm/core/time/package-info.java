@@ -1,6 +1,6 @@
 /**
  * Timestamps and timestamped values. This module never reads a clock: the time is always passed in, which keeps
- * healing decisions deterministic and testable.
+ * self-healing decisions deterministic and testable. Start with {@code Timestamp}.
  */
 @NullMarked
 package dev.holdfast.swarm.core.time;

@@ -19,9 +19,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Predicts for {@code holdfast whatif} whether and when this host would run a force after a given loss of hosts. It
- * evaluates the real rule and the real {@link Gate} on a {@link DryRun}, and advances the simulated time until the plan
- * is no longer to wait.
+ * Predicts for {@code holdfast whatif} whether and when this host would force a new cluster after a given loss of
+ * hosts. It evaluates the real rule and the real {@link Gate} on a {@link DryRun}, and advances the simulated time
+ * until the plan is no longer to wait.
  */
 public final class Forecaster {
     /**
@@ -42,7 +42,7 @@ public final class Forecaster {
         }
         DryRun dryRun =
                 realWorld.simulateLoss(request.loss()).update(new Observation.MastershipChanged(request.master()));
-        // The latest reason to wait, apart from the hold time, which precedes every force.
+        // The latest reason to wait, apart from the hold time, which precedes every forced recovery.
         Optional<Reason> delayReason = Optional.empty();
         for (int step = 0; ; step++) {
             dryRun = simulatePolls(dryRun, request);
@@ -61,7 +61,8 @@ public final class Forecaster {
             if (!(plan instanceof Plan.Wait wait)) {
                 return forecast;
             }
-            // A wait without a future deadline waits for an event, which more simulated time cannot bring about.
+            // A wait without a future deadline is waiting for an event, so advancing the simulated time would not end
+            // it.
             boolean endsByItself = world.now().isBefore(wait.until());
             if (!endsByItself || delegate.isPresent() || step == MAX_STEPS) {
                 return forecast;
@@ -89,7 +90,9 @@ public final class Forecaster {
                 Recovery.findRestartObstacle(realWorld));
     }
 
-    /** Simulates one poll of all queries of the rule, and the heal request of a delegating MASTER if there is one. */
+    /**
+     * Simulates one poll of all queries of the rule, and the recovery request of a delegating MASTER if there is one.
+     */
     private static DryRun simulatePolls(DryRun before, PeerRequest.WhatIf request) {
         DryRun dryRun = before;
         if (request.askedBy().isPresent()) {
