@@ -14,7 +14,7 @@ import java.util.Set;
 
 /**
  * Builds a {@link SwarmNode}, one entry of {@code docker node ls}, for tests. Node number N starts as a ready and
- * active worker with the id mN, the host name hostN and the address 10.0.0.N.
+ * active worker with the ID mN, the host name hostN and the address 10.0.0.N.
  */
 public final class NodeBuilder {
     private String id;
@@ -75,7 +75,7 @@ public final class NodeBuilder {
         return new NodeBuilder(number).state(NodeState.DOWN).build();
     }
 
-    /** Makes the node a manager and a Raft member, with the id, host name and address set so far. */
+    /** Makes the node a manager and a Raft member, with the ID, host name and address set so far. */
     public NodeBuilder inRaft(Reachability reachability, boolean isLeader) {
         Endpoint endpoint = new Endpoint(address, Endpoint.SWARM_PORT);
         return role(NodeRole.MANAGER)

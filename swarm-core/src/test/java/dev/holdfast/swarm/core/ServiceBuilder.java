@@ -5,9 +5,11 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import java.util.List;
 import java.util.Map;
 
-/** Builds a {@link SwarmService} for tests. The default is a stateless service with one replica, whose id is its name. */
+/**
+ * Builds a {@link SwarmService} for tests. The default is a stateless service with one replica, whose ID is its name.
+ */
 public final class ServiceBuilder {
-    // In the tables of tests, these stand in the column for the number of replicas.
+    // Special values for the number of replicas, so that a table of test cases can use one column for the mode.
     public static final int GLOBAL = -1;
     public static final int JOB = -2;
 

@@ -55,9 +55,9 @@ import java.util.stream.Stream;
  * <p>Unlike in an ordinary builder, each call is an event that the agent observes at once and may remember. Two
  * calls of {@link #withLeader} are two successive polls of Docker, so their order matters.
  *
- * <p>Host number N has the node id mN, the host name hostN, the address 10.0.0.N and the agent name aN. The
- * agent under test runs on host 1. Initially it is not the VRRP MASTER, knows no other agent, and has not polled
- * the Swarm's state. Its storage works, and it has no task containers.
+ * <p>Host number N has the node ID mN, the host name hostN, the address 10.0.0.N and the agent name aN. The agent under
+ * test runs on host 1. Initially it is not the VRRP MASTER, knows no other agent, and has not polled the Swarm's state.
+ * Its storage works, and it has no task containers.
  */
 public final class WorldBuilder {
 
@@ -188,7 +188,7 @@ public final class WorldBuilder {
         return this;
     }
 
-    /** Receives the goodbye of an agent that stops. */
+    /** Delivers another agent's announcement that it is shutting down, and stops its reports. */
     public WorldBuilder receiveShutdown(String agent) {
         hosts.computeIfPresent(agent, (_, peer) -> peer.withShutdown(world.now()));
         return stopReports(agent);
@@ -312,7 +312,7 @@ public final class WorldBuilder {
         return world;
     }
 
-    /** Reloads the configuration with the given heal mode. */
+    /** Reloads the configuration with the given policy. */
     public WorldBuilder withHealMode(HealMode mode) {
         return apply(new Observation.ConfigReloaded(world().config().withMode(mode)));
     }

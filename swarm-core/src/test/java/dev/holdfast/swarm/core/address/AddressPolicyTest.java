@@ -64,16 +64,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests how hosts rate their {@link Fitness} to hold a virtual address: {@code FIT}, {@code OUTDONE} if another host
- * would serve the address better, or {@code UNFIT} if no local container serves it.
+ * Tests how hosts rate their {@link Fitness} to own a VIP: {@code FIT}, {@code OUTDONE} if another host would serve the
+ * VIP better, or {@code UNFIT} if no local container serves it.
  *
  * <p>The fixture has the manager {@code a} and the workers {@code b} and {@code c}, which exchange reports and probe
- * each other's ports every second. Initially, {@code a} holds the address, and a global service answers on ports 80
- * and 443 of every host.
+ * each other's ports every second. Initially, {@code a} owns the VIP, and a global service answers on ports 80 and 443
+ * of every host.
  *
- * <p>The address starts as {@code CONFIGURED}, which containers cannot claim. A {@code SERVICE} address exists only
- * for containers, and a {@code SHARED} address is both. No VRRP runs: the address moves only if a test moves it.
- * Findings are the warnings that a host shows to operators.
+ * <p>The VIP starts as {@code CONFIGURED}, which containers cannot claim. A {@code SERVICE} VIP exists only for
+ * containers, and a {@code SHARED} VIP is both. No VRRP runs: the VIP moves only if a test moves it. Findings are the
+ * warnings that a host shows to operators.
  */
 class AddressPolicyTest {
     /** The time until a closed port lowers the rating: it is probed, reported, and debounced for 1.5 s. */
@@ -85,7 +85,7 @@ class AddressPolicyTest {
     /** How long the ports must answer again before the rating recovers. */
     private static final int RECOVERY_SECONDS = 30;
 
-    /** How long the holder keeps an address after the last container has gone. */
+    /** How long the MASTER keeps a VIP after the last container has gone. */
     private static final int REPLACEMENT_SECONDS = 5;
 
     /** Enough rounds for a change to reach all hosts. */
@@ -124,11 +124,11 @@ class AddressPolicyTest {
         PortOutcome whenOpen = PortOutcome.OPEN;
         PortOutcome whenClosed = PortOutcome.REFUSED;
         OverlayOutcome overlay = OverlayOutcome.ARRIVES;
-        boolean rulesGone;
+        boolean firewallRulesMissing;
         boolean lossyLink;
         boolean probesFail;
 
-        /** The host's address in the network of the virtual address. The Swarm itself runs over a VPN. */
+        /** The host's address on the network of the VIP. The Swarm itself runs over a VPN. */
         final String lanAddress;
 
         Node(String name, int number, ElectionRole role) {
@@ -159,7 +159,7 @@ class AddressPolicyTest {
 
         List<AddressReport.PortProbeResult> probe(Query.ProbePublishedPorts query) {
             Stream<AddressReport.PortProbeResult> own = query.own().stream()
-                    .filter(_ -> rulesGone)
+                    .filter(_ -> firewallRulesMissing)
                     .map(host -> new AddressReport.PortProbeResult(
                             host.address(),
                             query.meshPorts().stream()
@@ -291,8 +291,8 @@ class AddressPolicyTest {
                 service, Optional.of(taskId), label, labelFromImage, State.READY, /* isolated= */ false, List.of());
     }
 
-    /** Makes the address claimable, and starts a ready container that claims the address on every host. */
-    private void claimAddressOnAllHosts(Kind addressKind) {
+    /** Makes the VIP claimable, and starts a ready container that claims the VIP on every host. */
+    private void claimVipOnAllHosts(Kind addressKind) {
         kind = addressKind;
         deployWeb(ServiceBuilder.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP));
         nodes.forEach(node -> node.setContainers(webContainer(node.name, State.READY)));
@@ -300,8 +300,8 @@ class AddressPolicyTest {
         assertThat(a.findings()).isEmpty();
     }
 
-    private void moveAddressTo(Node holder) {
-        nodes.forEach(node -> node.role = node.equals(holder) ? ElectionRole.HOLDER : ElectionRole.STANDBY);
+    private void moveVipTo(Node master) {
+        nodes.forEach(node -> node.role = node.equals(master) ? ElectionRole.HOLDER : ElectionRole.STANDBY);
     }
 
     @BeforeEach
@@ -323,7 +323,7 @@ class AddressPolicyTest {
                 Arguments.of(NO_PORTS, ALL_PORTS, ALL_PORTS, List.of(OUTDONE, FIT, FIT)),
                 Arguments.of(only80, only80, ALL_PORTS, List.of(OUTDONE, OUTDONE, FIT)),
                 Arguments.of(ALL_PORTS, NO_PORTS, ALL_PORTS, List.of(FIT, OUTDONE, FIT)),
-                // A failure on all hosts gives no reason to move the address.
+                // A failure on all hosts gives no reason to move the VIP.
                 Arguments.of(NO_PORTS, NO_PORTS, NO_PORTS, List.of(FIT, FIT, FIT)),
                 Arguments.of(only80, only80, only80, List.of(FIT, FIT, FIT)),
                 // The lowest port on which the hosts differ decides.
@@ -367,7 +367,7 @@ class AddressPolicyTest {
         "0, true, true, FIT",
         "2, true, false, FIT"
     })
-    void comparesWebPortsOfEssentialServicesHoweverTheyAreDeployed(
+    void comparesWebPortsOfEssentialServicesInEveryDeploymentMode(
             int replicas, boolean ingress, String essential, Fitness expected) {
         deployWeb(replicas, ingress, Map.of("holdfast.essential", essential));
         a.openPorts = NO_PORTS;
@@ -409,7 +409,7 @@ class AddressPolicyTest {
     }
 
     @Test
-    void doesNotMistakeWebPageOfServiceWithItsOwnAddressForTheProxy() {
+    void doesNotMistakeWebPageOfServiceWithItsOwnVipForTheProxy() {
         otherRouters =
                 List.of(new AddressReport.Router("10.0.0.53", Kind.SERVICE, ElectionRole.STANDBY, Optional.empty()));
         deploy(List.of(inHostMode("web", 1, 80).build()));
@@ -450,13 +450,13 @@ class AddressPolicyTest {
 
         b.role = ElectionRole.STANDBY;
 
-        // In each second, a has its round before b.
+        // Within each round, host a runs before host b, so it sees the change one round later.
         assertThat(runSeconds(2)).containsExactly(OUTDONE, FIT, OUTDONE);
         assertThat(a.assessment().lastHandOver()).isPresent();
     }
 
     @Test
-    void handsBackWithFirstReportOfRestartedAgent() {
+    void handsVipBackAsSoonAsRestartedAgentReports() {
         runOnlyProxyOnB();
         stoppedAgents.add(b);
         nodes.forEach(node -> node.builder.receiveShutdown(b.name));
@@ -485,7 +485,7 @@ class AddressPolicyTest {
     }
 
     @Test
-    void firstHolderAfterStartHandsOverWithFirstProbeResults() {
+    void firstMasterAfterStartHandsOverAsSoonAsProbeResultsArrive() {
         runOnlyProxyOnB();
         probesPending = true;
         a.role = ElectionRole.OUT;
@@ -511,7 +511,7 @@ class AddressPolicyTest {
     }
 
     @Test
-    void knowsWhetherAnotherHostCouldServeInPlaceOfHolder() {
+    void reportsWhenOnlyTheMasterCanServeTheVip() {
         assertThat(AddressPolicy.servedOnlyHere(a.builder.world())).isEmpty();
         b.openPorts = NO_PORTS;
         runSeconds(DOWNGRADE_SECONDS);
@@ -522,7 +522,7 @@ class AddressPolicyTest {
     }
 
     @Test
-    void onlyHostWithContainerIsFitForSharedAddressSoonAfterRestart() {
+    void onlyHostWithContainerIsFitForSharedVipSoonAfterRestart() {
         kind = Kind.SHARED;
         deploy(List.of());
         b.setContainers(standaloneContainer("web"));
@@ -533,7 +533,7 @@ class AddressPolicyTest {
     }
 
     @Test
-    void handsOverBeforeUpdateStopsUnlabelledTask() {
+    void handsOverBeforeUpdateStopsUnlabeledTask() {
         List<SwarmService> web =
                 List.of(inHostMode("web", ServiceBuilder.GLOBAL, 80).updating().build());
         SwarmTask replacement = new TaskBuilder("new", "web")
@@ -546,11 +546,12 @@ class AddressPolicyTest {
                 replacement,
                 webTaskOn("m3").build());
         assertThat(runSeconds(1)).containsExactly(OUTDONE, FIT, FIT);
-        moveAddressTo(b);
+        moveVipTo(b);
         runSeconds(WARNING_SECONDS);
         assertThat(a.findings()).isEmpty();
 
-        // The worker hears of its turn from the manager, which need not wait for its own recovery.
+        // The worker learns from the manager that its task is next. The manager becomes FIT without the recovery delay,
+        // because it is now better than the MASTER.
         deploy(
                 web,
                 webTaskOn("m2").desired(TaskState.SHUTDOWN).build(),
@@ -560,9 +561,9 @@ class AddressPolicyTest {
     }
 
     @Test
-    void keepsAddressWhileOnlyReplicaIsUpdated() {
+    void keepsVipWhileOnlyReplicaIsUpdated() {
         runOnlyProxyOnB();
-        moveAddressTo(b);
+        moveVipTo(b);
         runSeconds(STARTUP_SECONDS);
         deploy(
                 List.of(inHostMode("web", 1, 80, 443).updating().build()),
@@ -574,8 +575,8 @@ class AddressPolicyTest {
     }
 
     @Test
-    void downgradesWorkerCutOffFromOverlayOnceForcedManagerServes() {
-        moveAddressTo(b);
+    void downgradesWorkerIsolatedFromOverlayOnceRecoveringManagerServes() {
+        moveVipTo(b);
         a.openPorts = NO_PORTS;
         // Host a forces a new cluster, which leaves b alone in its gossip cluster. While a's ports are closed, b
         // stays fit.
@@ -608,7 +609,7 @@ class AddressPolicyTest {
     }
 
     @Test
-    void ignoresHostsThatCannotTakeAddress() {
+    void ignoresHostsThatCannotTakeOverVip() {
         a.openPorts = NO_PORTS;
         b.role = ElectionRole.OUT;
         c.role = ElectionRole.LAST_RESORT;
@@ -627,7 +628,7 @@ class AddressPolicyTest {
 
     @Test
     void keepsHostDowngradedWhileItsTaskKeepsCrashing() {
-        moveAddressTo(b);
+        moveVipTo(b);
         int secondsShortOfRecovery = 5;
         for (int crash = 0; crash < 3; crash++) {
             a.openPorts = NO_PORTS;
@@ -643,7 +644,7 @@ class AddressPolicyTest {
 
     @Test
     void skipsRecoveryDelayIfMasterDoesNotAnswer() {
-        moveAddressTo(b);
+        moveVipTo(b);
         a.openPorts = NO_PORTS;
         runSeconds(WARNING_SECONDS);
         a.openPorts = ALL_PORTS;
@@ -678,7 +679,7 @@ class AddressPolicyTest {
             SHARED,            UNHEALTHY,      OUTDONE
             """)
     void appliesContainerStateImmediately(Kind addressKind, State state, Fitness expected) {
-        claimAddressOnAllHosts(addressKind);
+        claimVipOnAllHosts(addressKind);
         a.setContainers(webContainer(/* taskId= */ "a", state));
         assertThat(runSeconds(1)).containsExactly(expected, FIT, FIT);
         assertThat(a.assessment().lastHandOver().isPresent()).isEqualTo(expected == OUTDONE);
@@ -686,8 +687,8 @@ class AddressPolicyTest {
 
     @ParameterizedTest
     @CsvSource({"SERVICE, UNFIT", "SHARED, FIT"})
-    void keepsOnlySharedAddressWhenNoContainerRuns(Kind addressKind, Fitness expected) {
-        claimAddressOnAllHosts(addressKind);
+    void keepsOnlySharedVipWhenNoContainerRuns(Kind addressKind, Fitness expected) {
+        claimVipOnAllHosts(addressKind);
         nodes.forEach(Node::removeContainers);
         assertThat(runSeconds(PROPAGATION_SECONDS)).containsOnly(expected);
         assertThat(b.findings()).containsExactly(FindingCode.VIP_NOT_SERVED);
@@ -695,7 +696,7 @@ class AddressPolicyTest {
 
     @Test
     void keepsHostAsLastResortIfDockerOrPortIsUnreachable() {
-        claimAddressOnAllHosts(Kind.SERVICE);
+        claimVipOnAllHosts(Kind.SERVICE);
         a.openPorts = NO_PORTS;
         b.builder.stub(new Query.ListClaimants(), new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, ""));
         assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, OUTDONE, FIT);
@@ -705,7 +706,7 @@ class AddressPolicyTest {
 
     @Test
     void handsOverWhenRequestBlocksDuringDockerRestart() {
-        claimAddressOnAllHosts(Kind.SERVICE);
+        claimVipOnAllHosts(Kind.SERVICE);
         // Docker's event stream ends after the last poll, and no response follows within the timeout of 1.5 s.
         a.builder.advanceClock(Duration.ofMillis(1));
         a.builder
@@ -721,8 +722,8 @@ class AddressPolicyTest {
 
     @Test
     void handsOverBeforeWorkerTaskReceivesStopSignal() {
-        claimAddressOnAllHosts(Kind.SERVICE);
-        moveAddressTo(b);
+        claimVipOnAllHosts(Kind.SERVICE);
+        moveVipTo(b);
         SwarmTask stopping = new TaskBuilder(/* id= */ "b", "web")
                 .nodeId("m2")
                 .slot(0)
@@ -752,8 +753,8 @@ class AddressPolicyTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void warnsIfServicesWithOneAddressPublishDifferentPorts(boolean tcp) {
-        claimAddressOnAllHosts(Kind.SERVICE);
+    void warnsIfServicesWithSameVipPublishDifferentPorts(boolean tcp) {
+        claimVipOnAllHosts(Kind.SERVICE);
         var port53 = new Claimant.Binding(InetAddress.ofLiteral("0.0.0.0"), 53, tcp);
         c.setContainers(container("dns", Optional.empty(), State.READY, List.of(port53)));
 
@@ -785,16 +786,16 @@ class AddressPolicyTest {
         "container:holdfast.address, 10.0.0.1, false, VIP_NOT_ALLOWED",
         "container:holdfast.address, 10.0.0.70/24, false, VIP_NOT_ALLOWED"
     })
-    void reportsMisconfiguredLabelWithoutMovingAddress(
+    void reportsMisconfiguredLabelWithoutMovingVip(
             String key, String value, boolean ingress, FindingCode expected) {
-        claimAddressOnAllHosts(Kind.SERVICE);
+        claimVipOnAllHosts(Kind.SERVICE);
         deployWeb(/* replicas= */ 1, ingress, Map.of(key, value));
         assertThat(runSeconds(WARNING_SECONDS + PROPAGATION_SECONDS)).containsExactly(FIT, FIT, FIT);
         assertThat(a.findings()).containsExactly(expected);
     }
 
     @Test
-    void ignoresClaimOnAddressThatIsNotAllowed() {
+    void ignoresClaimOnVipThatIsNotAllowed() {
         b.setContainers(webContainer(/* taskId= */ "b", State.READY));
         assertThat(runSeconds(WARNING_SECONDS + PROPAGATION_SECONDS)).containsExactly(FIT, FIT, FIT);
         assertThat(b.findings()).containsExactly(FindingCode.VIP_NOT_ALLOWED);
@@ -818,7 +819,7 @@ class AddressPolicyTest {
         """)
     void fallsBackToBestRunningContainer(
             Kind addressKind, State atA, boolean portOpenAtA, State atB, Fitness expectedA, Fitness expectedB) {
-        claimAddressOnAllHosts(addressKind);
+        claimVipOnAllHosts(addressKind);
         a.setContainers(webContainer(/* taskId= */ "a", atA));
         a.openPorts = portOpenAtA ? Set.of(80) : NO_PORTS;
         b.setContainers(webContainer(/* taskId= */ "b", atB));
@@ -829,7 +830,7 @@ class AddressPolicyTest {
 
     @Test
     void reportsHealthCheckFailingOnAllHostsButNotPendingCheck() {
-        claimAddressOnAllHosts(Kind.SERVICE);
+        claimVipOnAllHosts(Kind.SERVICE);
         nodes.forEach(node -> node.setContainers(webContainer(node.name, State.STARTING)));
         runSeconds(30);
         assertThat(a.findings()).isEmpty();
@@ -842,8 +843,8 @@ class AddressPolicyTest {
     }
 
     @Test
-    void keepsAddressBrieflyWhileLastContainerIsReplaced() {
-        claimAddressOnAllHosts(Kind.SERVICE);
+    void keepsVipBrieflyWhileLastContainerIsReplaced() {
+        claimVipOnAllHosts(Kind.SERVICE);
         nodes.forEach(Node::removeContainers);
         b.role = ElectionRole.OUT;
         c.role = ElectionRole.OUT;
@@ -854,14 +855,14 @@ class AddressPolicyTest {
     static Stream<Arguments> portBindings() {
         String hostAddress = "10.0.0.61";
         return Stream.of(
-                // No port is reachable at the virtual address.
+                // No port is reachable at the VIP.
                 Arguments.of(List.of(binding(hostAddress, 80)), UNFIT),
                 Arguments.of(List.of(binding("127.0.0.1", 80)), UNFIT),
                 Arguments.of(List.of(binding("::", 80)), UNFIT),
                 Arguments.of(List.of(), UNFIT),
                 // Port 80 is reachable, but the main port (the lowest that is not on loopback) is not.
                 Arguments.of(List.of(binding(hostAddress, 53), binding("0.0.0.0", 80)), OUTDONE),
-                // An explicit binding to the virtual address always suffices.
+                // An explicit binding to the VIP always suffices.
                 Arguments.of(List.of(binding(VIP, 80)), FIT),
                 Arguments.of(List.of(binding(hostAddress, 22), binding(VIP, 80)), FIT),
                 // The main port is on the wildcard address.
@@ -871,8 +872,8 @@ class AddressPolicyTest {
 
     @ParameterizedTest
     @MethodSource("portBindings")
-    void requiresMainPortToBePublishedOnVirtualAddress(List<Claimant.Binding> published, Fitness expected) {
-        claimAddressOnAllHosts(Kind.SERVICE);
+    void requiresMainPortToBePublishedOnVip(List<Claimant.Binding> published, Fitness expected) {
+        claimVipOnAllHosts(Kind.SERVICE);
         a.setContainers(container("web", Optional.of("a"), State.READY, published));
         assertThat(runSeconds(30)).containsExactly(expected, FIT, FIT);
         boolean ready = expected == FIT;
@@ -883,20 +884,20 @@ class AddressPolicyTest {
 
     @Test
     void ignoresLabelInheritedFromImage() {
-        claimAddressOnAllHosts(Kind.SERVICE);
+        claimVipOnAllHosts(Kind.SERVICE);
         a.setContainers(onHostNetwork("web", "a", VIP + ",10.0.0.1", /* labelFromImage= */ true));
         assertThat(runSeconds(1)).containsExactly(UNFIT, FIT, FIT);
         assertThat(a.findings()).containsExactly(FindingCode.VIP_LABEL_MISPLACED);
     }
 
-    /** The ratings and the findings about services, which follow from the same measurements. */
+    /** Tests the ratings and the findings about services, which follow from the same measurements. */
     @Nested
-    class ThroughTheMesh {
+    class WithRoutingMesh {
         private static final int DOWN_SECONDS = 23;
         private static final int OVERLAY_SECONDS = 4;
 
         @BeforeEach
-        void deployIntoTheMesh() {
+        void deployWithIngressPort() {
             startTask();
             runSeconds(STEADY_STATE_SECONDS);
             assertThat(findings()).isEmpty();
@@ -928,8 +929,8 @@ class AddressPolicyTest {
         }
 
         @Test
-        void leavesHostWhosePortEndsAtPlaceholder() {
-            a.rulesGone = true;
+        void downgradesHostWhoseFirewallRulesAreMissing() {
+            a.firewallRulesMissing = true;
 
             assertThat(runSeconds(3)).containsExactly(OUTDONE, FIT, FIT);
             assertThat(a.assessment().explanation()).isEqualTo("Docker's firewall rules are missing for port 80");
@@ -940,7 +941,7 @@ class AddressPolicyTest {
         }
 
         @Test
-        void reportsPortThatDiesBesideALivingOne() {
+        void reportsPortThatStopsAnsweringWhileAnotherStillAnswers() {
             deploy(
                     List.of(inHostMode("web", 1, 80, 443).build()),
                     webTaskOn("m2").build());
@@ -952,7 +953,7 @@ class AddressPolicyTest {
         }
 
         @Test
-        void onlyNotesUnusedTcpPortOfUdpService() {
+        void reportsUnusedTcpPortOfUdpServiceOnlyAsNote() {
             nodes.forEach(node -> node.openPorts = NO_PORTS);
             List<PublishedPort> ports =
                     List.of(new PublishedPort("tcp", 443, true), new PublishedPort("udp", 443, true));
@@ -966,7 +967,7 @@ class AddressPolicyTest {
 
         @ParameterizedTest
         @CsvSource({"m1, 1", "m3, 2"})
-        void lostRulesExplainOnlyPortsOnTheirHost(String node, int causes) {
+        void missingFirewallRulesExplainOnlyFailuresOnSameHost(String node, int causes) {
             SwarmService web = new ServiceBuilder("web")
                     .ports(List.of(new PublishedPort("tcp", 80, true)))
                     .build();
@@ -975,7 +976,7 @@ class AddressPolicyTest {
                     webTaskOn("m2").build(),
                     new TaskBuilder("api", "api").nodeId(node).build());
             nodes.forEach(each -> each.openPorts = Set.of(80));
-            a.rulesGone = true;
+            a.firewallRulesMissing = true;
 
             runSeconds(3 * STEADY_STATE_SECONDS);
             assertThat(codes()).contains(FindingCode.SERVICE_UNREACHABLE);
@@ -983,8 +984,8 @@ class AddressPolicyTest {
         }
 
         @Test
-        void movesNothingIfAllHostsHaveLostTheirRules() {
-            nodes.forEach(node -> node.rulesGone = true);
+        void doesNotFailOverIfAllHostsLackFirewallRules() {
+            nodes.forEach(node -> node.firewallRulesMissing = true);
 
             for (int i = 0; i < STEADY_STATE_SECONDS; i++) {
                 assertThat(runSeconds(1)).containsOnly(FIT);
@@ -993,7 +994,7 @@ class AddressPolicyTest {
         }
 
         @Test
-        void namesMeshThatForwardsNowhereAndMovesNothing() {
+        void reportsBrokenForwardingOnAllHostsWithoutFailingOver() {
             nodes.forEach(node -> {
                 node.openPorts = NO_PORTS;
                 node.whenClosed = PortOutcome.SILENT;
@@ -1025,7 +1026,7 @@ class AddressPolicyTest {
         }
 
         @Test
-        void givesNoTimeToTaskThatHasListened() {
+        void givesNoStartupGraceToTaskThatHasAlreadyListened() {
             nodes.forEach(node -> node.openPorts = NO_PORTS);
 
             runSeconds(DOWN_SECONDS);
@@ -1034,7 +1035,7 @@ class AddressPolicyTest {
         }
 
         @Test
-        void notesUnusedPortWhileAnotherOneAnswers() {
+        void reportsUnusedPortAsNoteWhileAnotherPortAnswers() {
             nodes.forEach(node -> node.openPorts = Set.of(80));
             deployWeb(
                     /* replicas= */ 1,
@@ -1064,7 +1065,7 @@ class AddressPolicyTest {
 
         @ParameterizedTest
         @CsvSource({"2, true", "4, true", "10, false", "19, false"})
-        void leavesHostThatFailsManyConnectionsForAMinute(int failsOneIn, boolean isFault) {
+        void downgradesHostThatFailsManyConnectionsForAMinute(int failsOneIn, boolean isFault) {
             for (int second = 0; second < 70; second++) {
                 a.whenOpen = second % failsOneIn == 0 ? PortOutcome.LOSSY : PortOutcome.OPEN;
                 runSeconds(1);
@@ -1094,7 +1095,7 @@ class AddressPolicyTest {
         }
 
         @Test
-        void namesPortWhoseTasksKeepStarting() {
+        void reportsUnreachableServiceWhoseTasksKeepRestarting() {
             nodes.forEach(node -> node.openPorts = NO_PORTS);
 
             for (int minute = 0; minute < 5; minute++) {
@@ -1106,7 +1107,7 @@ class AddressPolicyTest {
         }
 
         @Test
-        void movesNothingIfAllHostsFailManyConnections() {
+        void doesNotFailOverIfAllHostsFailManyConnections() {
             a.whenOpen = PortOutcome.LOSSY;
             runSeconds(10);
             nodes.forEach(node -> node.whenOpen = PortOutcome.LOSSY);
@@ -1118,7 +1119,7 @@ class AddressPolicyTest {
         }
 
         @Test
-        void leavesHostThatLosesOverlayPackets() {
+        void downgradesHostThatLosesOverlayPackets() {
             a.overlay = OverlayOutcome.LOST;
 
             assertThat(runSeconds(OVERLAY_SECONDS)).containsExactly(OUTDONE, FIT, FIT);
@@ -1130,7 +1131,7 @@ class AddressPolicyTest {
 
             a.overlay = OverlayOutcome.UNTESTED;
             assertThat(runSeconds(OVERLAY_SECONDS))
-                    .as("a missed test cures nothing")
+                    .as("a missed test does not clear the fault")
                     .containsExactly(OUTDONE, FIT, FIT);
 
             a.overlay = OverlayOutcome.ARRIVES;
@@ -1139,7 +1140,7 @@ class AddressPolicyTest {
         }
 
         @Test
-        void staysIfAnotherHostLosesOverlayPackets() {
+        void keepsVipIfAnotherHostLosesOverlayPackets() {
             c.overlay = OverlayOutcome.LOST;
 
             for (int i = 0; i < OVERLAY_SECONDS; i++) {
@@ -1149,7 +1150,7 @@ class AddressPolicyTest {
         }
 
         @Test
-        void movesNothingIfNoOverlayWorks() {
+        void doesNotFailOverIfOverlayFailsBetweenAllHosts() {
             b.overlay = OverlayOutcome.LOST;
             a.overlay = OverlayOutcome.LOST;
 
@@ -1160,7 +1161,7 @@ class AddressPolicyTest {
         }
 
         @Test
-        void keepsAddressWithOnlyHostThatServesDespiteItsOverlay() {
+        void keepsVipOnOnlyServingHostEvenIfItLosesOverlayPackets() {
             a.overlay = OverlayOutcome.LOST;
             b.openPorts = NO_PORTS;
             c.openPorts = NO_PORTS;
@@ -1171,7 +1172,7 @@ class AddressPolicyTest {
 
         @ParameterizedTest
         @ValueSource(booleans = {false, true})
-        void namesLostLargePacketsUnlessNetworkHasItsOwnMtu(boolean ownMtu) {
+        void reportsLostLargePacketsUnlessNetworkHasCustomMtu(boolean ownMtu) {
             networks = List.of(
                     new OverlayNetwork("ingress", /* ingress= */ true, List.of(), ownMtu, /* encrypted= */ false));
             a.overlay = OverlayOutcome.LARGE_LOST;
@@ -1191,7 +1192,7 @@ class AddressPolicyTest {
         }
 
         @Test
-        void blamesOverlappingSubnetForDeadPorts() {
+        void reportsOverlappingSubnetAsCauseOfUnreachablePorts() {
             networks = List.of(new OverlayNetwork(
                     "ingress",
                     true,

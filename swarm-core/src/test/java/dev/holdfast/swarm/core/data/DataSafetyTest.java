@@ -375,7 +375,7 @@ class DataSafetyTest {
                 .isEqualTo(reason);
     }
 
-    /** Returns why a force would be refused, or an empty text if the force is allowed. */
+    /** Returns why a forced recovery would be refused, or an empty text if the forced recovery is allowed. */
     private String forceRefusal() {
         return DataSafety.checkForce(swarm.builder.world())
                 .map(DataFixture::describe)

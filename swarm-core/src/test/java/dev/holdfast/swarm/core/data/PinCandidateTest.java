@@ -28,7 +28,7 @@ class PinCandidateTest {
         return Stream.of(
                 pinnable("a database", Status.AT_RISK, _ -> {}),
                 pinnable("on any manager", Status.AT_RISK, db -> db.constraints.add("node.role==manager")),
-                pinnable("pinned only by a heal", Status.AT_RISK, db -> db.pinnedTo("host3")),
+                pinnable("has only a temporary pin", Status.AT_RISK, db -> db.pinnedTo("host3")),
                 pinnable(
                         "a job whose next run is planned elsewhere",
                         Status.AT_RISK,
@@ -39,8 +39,8 @@ class PinCandidateTest {
                 pinnable("port 53", Status.ENTRY_POINT, publishes("udp", 53)),
                 pinnable("port 80", Status.ENTRY_POINT, publishes("tcp", 80)),
                 pinnable("port 443", Status.ENTRY_POINT, publishes("tcp", 443)),
-                pinnable("an address", Status.ENTRY_POINT, db -> db.labels.put(SwarmService.CLAIM_KEY, "10.0.0.53")),
-                pinnable("in an update", Status.UPDATING, db -> db.updating = true),
+                pinnable("claims a VIP", Status.ENTRY_POINT, db -> db.labels.put(SwarmService.CLAIM_KEY, "10.0.0.53")),
+                pinnable("being updated", Status.UPDATING, db -> db.updating = true),
                 notPinnable("two replicas", Status.SEVERAL_HOSTS, db -> db.runsOn("m2", "m3").replicas = 2),
                 notPinnable("moved already", Status.MOVED, db -> db.poll().runsOn("m2")),
                 notPinnable("never started", Status.NOT_STARTED, DataFixture::removeTasks),

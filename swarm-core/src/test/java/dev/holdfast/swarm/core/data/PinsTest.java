@@ -28,8 +28,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the life cycle of a pin, the temporary placement constraint that keeps a service on the host with its data
- * after a force, and the related findings. In the {@link DataFixture}, the agent runs on host1 (node m1), and the
- * service db has its volume on host3 (node m3).
+ * after a forced recovery, and the related findings. In the {@link DataFixture}, the agent runs on host1 (node m1), and
+ * the service db has its volume on host3 (node m3).
  *
  * <p>A chain of calls is a sequence of events among three managers. Each {@code poll()} shows the agent the Swarm as
  * it is at that point. {@code loseLeader()} loses both other nodes. Each test starts after a first poll. An empty plan
@@ -91,7 +91,7 @@ class PinsTest {
                 .contains("--constraint-rm 'node.hostname == host3'");
     }
 
-    /** Even a failed force may have stopped tasks. Only a cancelled force never reached Docker. */
+    /** Even a failed forced recovery may have stopped tasks. Only a canceled one never reached Docker. */
     @ParameterizedTest
     @CsvSource(textBlock = """
             # result of the force, expected plan
@@ -108,7 +108,8 @@ class PinsTest {
     }
 
     /**
-     * Within five minutes of the force, a pin moves the service back. Later it keeps the service with its new data.
+     * Within five minutes of the forced recovery, a pin moves the service back. Later it keeps the service with its new
+     * data.
      */
     @ParameterizedTest
     @CsvSource(textBlock = """
@@ -124,10 +125,12 @@ class PinsTest {
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("old volume is on host3");
     }
 
-    /** The move may be Swarm's own, and the service has written to its new volume since. */
+    /**
+     * Swarm may have moved the service for an unrelated reason, and the service has since written to its new volume.
+     */
     @ParameterizedTest
     @CsvSource({"m3", "m1"})
-    void undoesNoMoveUnlessTheForceIsKnownToHaveHappened(String originalNode) {
+    void doesNotMoveServiceBackIfResultOfForceIsUnknown(String originalNode) {
         swarm.runsOn(originalNode).poll().loseLeader().force(Result.UNKNOWN);
         swarm.builder.advanceClock(Duration.ofMinutes(2)).restartAgent();
         swarm.nodes.set(0, NodeBuilder.manager(1));
@@ -145,7 +148,7 @@ class PinsTest {
                 .poll();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
                 .containsSubsequence("--availability active host3", "--constraint-add node.hostname==host3");
-        assertThat(swarm.pinCandidate().pin()).as("a pin to the empty volume").isEmpty();
+        assertThat(swarm.pinCandidate().pin()).as("must not offer a pin to the empty volume").isEmpty();
 
         swarm.constraints.add("node.hostname==host3");
         swarm.removeTasks().poll();
@@ -230,7 +233,7 @@ class PinsTest {
         swarm.poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
 
-        // With this label, the operator gives up the data on host3.
+        // With this label, the operator abandons the data on host3.
         swarm.labels.put("holdfast.abandon", "host3");
         swarm.runsOn("m1").poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
@@ -337,7 +340,7 @@ class PinsTest {
 
     /**
      * The service is back on host3, and the task history has no trace of its time on host2. So no operator moved it
-     * back: a force has replaced the state of the leader that had moved it.
+     * back: a forced recovery has replaced the state of the leader that had moved it.
      */
     @Test
     void reportsDataWrittenUnderSupersededLeader() {
@@ -372,7 +375,7 @@ class PinsTest {
     }
 
     @Test
-    void keepsWarningWhileOnlyHealPinsService() {
+    void keepsWarningWhileServiceHasOnlyTemporaryPin() {
         String warning = swarm.findingText(FindingCode.SERVICE_NOT_PINNED);
         assertThat(forceAndPinToLostHost().findingText(FindingCode.SERVICE_NOT_PINNED))
                 .isNotEmpty()

@@ -86,7 +86,7 @@ class DiagnosisTest {
                     forceFailed,
                     /* diskFull= */ false,
                     /* liveRestore= */ false,
-                    /* dataFolder= */ "/data");
+                    /* dataDirectory= */ "/data");
         }
     }
 
@@ -277,7 +277,10 @@ class DiagnosisTest {
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.99 "));
     }
 
-    /** Forcing with the new address would succeed, but the quorum would be lost again when the next manager joins. */
+    /**
+     * Forcing a new cluster with the new address would succeed, but the quorum would be lost again when the next
+     * manager joins.
+     */
     @Test
     void recommendsRestoringOldAddressIfNoLeaderExists() {
         assertThat(commands(leaderless(), manager().withNewAddress()))

@@ -70,23 +70,23 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Test fixture for the decision to force: a fake Swarm with one agent on each host, on a fake clock. A test changes the
- * fields of a {@link Host}, lets time pass, and asserts on the plans. The agents run the real rules and exchange their
- * real reports, and a force takes effect at once.
+ * Test fixture for the decision to force a new cluster: a fake Swarm with one agent on each host, on a fake clock. A
+ * test changes the fields of a {@link Host}, lets time pass, and asserts on the plans. The agents run the real rules
+ * and exchange their real reports, and a forced recovery takes effect at once.
  *
- * <p>Host number N has the node id mN, the address 10.0.0.N and the agent name aN. Host 1 starts as VRRP MASTER.
+ * <p>Host number N has the node ID mN, the address 10.0.0.N and the agent name aN. Host 1 starts as VRRP MASTER.
  *
- * <p>Time passes in rounds of one second. In each round the agents run in the order of their numbers: an agent
- * receives the reports of the others, polls the fields of its host, and plans. The fixture does not simulate Raft or
- * VRRP, so a leader or MASTER changes only when a test or a force changes it. By default no service is deployed, all
+ * <p>Time passes in rounds of one second. In each round the agents run in the order of their numbers: an agent receives
+ * the reports of the others, polls the fields of its host, and plans. The fixture does not simulate Raft or VRRP, so a
+ * leader or MASTER changes only when a test or a forced recovery changes it. By default no service is deployed, all
  * hosts booted days ago, and the gateway, which agents probe as a witness of their own connectivity, responds.
  */
 final class FakeCluster {
     /** The time between two reconciliation rounds, and so the time until an agent notices a change. */
     static final Duration ROUND = Duration.ofSeconds(1);
-    /** The default of {@code swarm.heal.hold}: how long the quorum must be lost before a force. */
+    /** The default of {@code swarm.heal.hold}: how long the quorum must be lost before a forced recovery. */
     static final Duration HOLD = Duration.ofSeconds(30);
-    /** The default of {@code swarm.heal.boot-grace}: how long a force waits for other managers to boot. */
+    /** The default of {@code swarm.heal.boot-grace}: how long a forced recovery waits for other managers to boot. */
     static final Duration BOOT_GRACE = Duration.ofMinutes(5);
     /** The default of {@code swarm.heal.patience}, the longest wait. It applies while all services still run. */
     static final Duration PATIENCE = Duration.ofMinutes(10);
@@ -237,7 +237,7 @@ final class FakeCluster {
                     .apply(new Observation.OperatorRequested(OperatorRequest.HEAL));
         }
 
-        /** Puts Docker into the state that a successful force leaves. */
+        /** Puts Docker into the state that a successful forced recovery leaves. */
         void becomeOnlyManager() {
             state = HAS_LEADER;
             listedManagers = List.of(leader(number));
@@ -249,7 +249,10 @@ final class FakeCluster {
             assertThat(plan).isInstanceOf(type).returns(reason, Plan::reason);
         }
 
-        /** Lets the time pass, and asserts that this host makes the cluster's first and only force meanwhile. */
+        /**
+         * Lets the time pass, and asserts that this host performs the cluster's first and only forced recovery
+         * meanwhile.
+         */
         void assertForcesWithin(Duration time) {
             assertThat(hostsThatForced()).isEmpty();
             runSeconds(time.toSeconds());
@@ -350,7 +353,9 @@ final class FakeCluster {
             return entry.build();
         }
 
-        /** Receives the other agents' reports, runs one reconciliation round, and executes a planned force. */
+        /**
+         * Receives the other agents' reports, runs one reconciliation round, and executes a planned forced recovery.
+         */
         private void runRound() {
             receiveReports();
             builder.stub(new Query.ListLocalAddresses(), Set.copyOf(addresses));
@@ -557,7 +562,7 @@ final class FakeCluster {
         }
     }
 
-    /** Returns the host's number for each force so far, ordered by host. */
+    /** Returns the host's number for each forced recovery so far, ordered by host. */
     List<Integer> hostsThatForced() {
         return hosts.stream()
                 .flatMap(host -> host.forces.stream().map(_ -> host.number))
@@ -580,7 +585,10 @@ final class FakeCluster {
         assertPlanAfter(time, Plan.WouldAct.class, reason);
     }
 
-    /** Lets the time pass, and asserts that no host forces meanwhile and that host 1 then has the given plan. */
+    /**
+     * Lets the time pass, and asserts that no host forces a new cluster meanwhile and that host 1 then has the given
+     * plan.
+     */
     private void assertPlanAfter(Duration time, Class<? extends Plan> type, Reason reason) {
         List<Integer> before = hostsThatForced();
         runSeconds(time.toSeconds());

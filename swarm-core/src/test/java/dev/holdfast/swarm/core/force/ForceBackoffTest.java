@@ -11,13 +11,13 @@ import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;
 
 /**
- * Tests what follows a force that did not help: a backoff after each failure, and a cooldown of ten minutes after three
- * consecutive forces.
+ * Tests what follows a forced recovery that did not help: a backoff after each failure, and a cooldown of ten minutes
+ * after three consecutive forced recoveries.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
- * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
- * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
- * {@code HOLD} (30 s) has passed.
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
+ * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
+ * the {@code HOLD} (30 s) has passed.
  */
 class ForceBackoffTest {
     /** The default of the longest backoff. */
@@ -34,14 +34,15 @@ class ForceBackoffTest {
         cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
         cluster.assertWaitsAfter(RAISED_MIN_BACKOFF.minus(ROUND), Reason.BACKOFF);
 
-        // Two maximum backoffs have then passed since the first force, so two more forces have failed.
+        // Two maximum backoffs have then passed since the first forced recovery, so two more forced recoveries have
+        // failed.
         cluster.runSeconds(85);
         cluster.host1.restartAgent();
         assertThat(ForceAttempts.countConsecutive(cluster.host1.world())).isEqualTo(3);
         cluster.assertWaitsAfter(ForceAttempts.COOLDOWN.minusMinutes(1), Reason.COOLDOWN);
 
-        // With the fixture's jitter, the third force was at least 30 s before the restart. So the cooldown now ends,
-        // and the next force starts a new count.
+        // With the fixture's jitter, the third forced recovery was at least 30 s before the restart. So the cooldown
+        // now ends, and the next forced recovery starts a new count.
         cluster.runSeconds(30);
         assertThat(ForceAttempts.countConsecutive(cluster.host1.world())).isOne();
     }
@@ -90,7 +91,7 @@ class ForceBackoffTest {
         cluster.host1.state = INACTIVE;
         cluster.assertRefusesAfter(ofSeconds(2), Reason.NOT_IN_SWARM);
 
-        // With a Raft log, the failed force must have stopped the node.
+        // With a Raft log, the failed forced recovery must have stopped the node.
         cluster.host1.indexOnDisk = 500;
         cluster.assertRefusesAfter(ofSeconds(2), Reason.DOCKER_STUCK);
     }

@@ -27,13 +27,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the preconditions of a force that concern the host itself: Docker's state and settings, its address, its data,
- * and its witnesses (outside hosts whose replies show that it is not isolated).
+ * Tests the preconditions of a forced recovery that concern the host itself: Docker's state and settings, its address,
+ * its data, and its witnesses (devices outside the Swarm whose replies show that it is not isolated).
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
- * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
- * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
- * {@code HOLD} (30 s) has passed.
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
+ * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
+ * the {@code HOLD} (30 s) has passed.
  */
 class ForceConditionsTest {
     private static final LocalFacts.AddressChange ADDRESS_CHANGE =
@@ -49,7 +49,7 @@ class ForceConditionsTest {
 
     @ClusterTest(managers = 2)
     void doesNotDecideOnStaleData(FakeCluster cluster) {
-        // Observe mode keeps the host from forcing when the hold ends.
+        // The observe policy keeps the host from forcing a new cluster when the hold ends.
         cluster.host1.setHealMode(HealMode.OBSERVE);
         cluster.loseHosts(2);
         cluster.run(LONGER_THAN_HOLD);

@@ -32,7 +32,7 @@ class ForceCoverageTest {
         }
         reasons.addAll(reasonsInParameterizedTests());
 
-        // The enum declares the reasons of the force rule in one block.
+        // The enum declares the reasons of the forced recovery rule in one block.
         Set<Reason> forceReasons = EnumSet.range(Reason.HAS_LEADER, Reason.DATA_AT_RISK);
         // This reason lies in the range, but belongs to another rule.
         forceReasons.remove(Reason.PEER_CHANNEL_MISSING);
@@ -50,7 +50,7 @@ class ForceCoverageTest {
                 new ForceDelaysTest(),
                 new ForceBackoffTest(),
                 new HealNowTest(),
-                new HealerMastershipTest(),
+                new MastershipAdviceTest(),
                 new RaftStateIsNewestTest(),
                 new HealerSelectionTest(),
                 new RaftStateVersionTest(),

@@ -22,15 +22,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the long delays before a force. The {@code BOOT_GRACE} (5 min) lets the other managers boot after a power cut;
- * Docker reports the local state PENDING from its start until it finds a leader. The {@code PATIENCE} (10 min) applies
- * while all services still run, because a force would interrupt them. No service is deployed unless a test deploys one,
- * so the patience does not apply by default.
+ * Tests the long delays before a forced recovery. The {@code BOOT_GRACE} (5 min) lets the other managers boot after a
+ * power failure; Docker reports the local state PENDING from its start until it finds a leader. The {@code PATIENCE}
+ * (10 min) applies while all services still run, because a forced recovery would interrupt them. No service is deployed
+ * unless a test deploys one, so the patience does not apply by default.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
- * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
- * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
- * {@code HOLD} (30 s) has passed.
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
+ * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
+ * the {@code HOLD} (30 s) has passed.
  */
 class ForceDelaysTest {
     /** How long a manager is expected back after its agent has reported that Docker stopped. */
@@ -51,7 +51,7 @@ class ForceDelaysTest {
         cluster.loseHosts(2);
         cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
 
-        // The force records the tasks that it stops: that of web on host 1.
+        // The operation records the tasks that it stops, in this case the task of web on host 1.
         assertThat(cluster.host1.forces.getFirst().tasks()).containsExactly("web1");
     }
 
@@ -95,7 +95,7 @@ class ForceDelaysTest {
         cluster.host1.assertForcesWithin(ROUND);
     }
 
-    /** After a power cut the DHCP server may boot last. Until then the other managers have no address either. */
+    /** After a power failure the DHCP server may boot last. Until then the other managers have no address either. */
     @ClusterTest(managers = 2)
     void startsBootGraceWhenHostGetsItsAddress(FakeCluster cluster) {
         cluster.loseHosts(2);
@@ -186,7 +186,9 @@ class ForceDelaysTest {
         cluster.host1.assertForcesWithin(HOLD);
     }
 
-    /** A manager also closes its port when it rejoins after a force elsewhere. The wait lasts one boot grace. */
+    /**
+     * A manager also closes its port when it rejoins after a forced recovery elsewhere. The wait lasts one boot grace.
+     */
     @ClusterTest(managers = 5)
     void waitsIfOneOfTwoOtherSurvivorsDisappears(FakeCluster cluster) {
         cluster.loseHosts(4, 5);

@@ -20,12 +20,13 @@ import java.util.Optional;
 
 /**
  * Tests when the hold starts and restarts. The hold is the time for which the quorum must be lost without interruption
- * before a force. After a loss, a real Docker daemon passes through the states HAS_LEADER, ELECTING and NO_LEADER.
+ * before a forced recovery. After a loss, a real Docker daemon passes through the states HAS_LEADER, ELECTING and
+ * NO_LEADER.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
- * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
- * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
- * {@code HOLD} (30 s) has passed.
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
+ * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
+ * the {@code HOLD} (30 s) has passed.
  */
 class ForceHoldTest {
     /** The longest time from the loss of the quorum until Docker reports "no leader". */
@@ -78,7 +79,7 @@ class ForceHoldTest {
         cluster.assertWaitsAfter(HOLD, Reason.HOLD);
     }
 
-    /** Failed probes count towards the hold only once every survivor reports "no leader". */
+    /** Failed probes count toward the hold only once every survivor reports "no leader". */
     @ClusterTest(managers = 5)
     void doesNotShortenHoldUntilOtherSurvivorNoticesLoss(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);

@@ -16,19 +16,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Tests that a force is refused while a quorum of managers is or may be alive. The agent probes the Raft port of each
- * manager that the last leader or the local Docker daemon lists. A manager is "hidden" if the network, and not a
- * failure, may be the reason for a failed probe.
+ * Tests that a forced recovery is refused while a quorum of managers is or may be alive. The agent probes the Raft port
+ * of each manager that the last leader or the local Docker daemon lists. A manager is "hidden" if the network, and not
+ * a failure, may be the reason for a failed probe.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
- * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
- * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
- * {@code HOLD} (30 s) has passed.
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
+ * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
+ * the {@code HOLD} (30 s) has passed.
  */
 class ForceQuorumTest {
     /** How long a manager counts as hidden after the last sign of a network problem. */
     private static final Duration HIDDEN_TTL = ofSeconds(30);
-    /** How long a restarted agent heeds a one-way partition that it saw before the restart. */
+    /** How long a restarted agent remembers a one-way partition that it saw before the restart. */
     private static final Duration PARTITION_RETENTION = ofMinutes(10);
 
     @ClusterTest(managers = 3)
@@ -153,7 +153,7 @@ class ForceQuorumTest {
         cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
     }
 
-    /** Host 2's VRRP adverts arrive although it answers no probes, so it is running. */
+    /** Host 2's VRRP advertisements arrive although it answers no probes, so it is running. */
     @ClusterTest(managers = 2)
     void refusesDuringOneWayPartition(FakeCluster cluster) {
         cluster.loseHosts(2);

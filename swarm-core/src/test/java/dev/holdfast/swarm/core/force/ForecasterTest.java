@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
  * cluster if host 2 were lost. Most tests then really lose host 2 and check that the prediction comes true. The
  * witness, whose reply shows that a host is not isolated, is the gateway.
  *
- * <p>Host N has the node id mN and the agent name aN. A force follows after the {@code HOLD} (30 s) if a service has
- * stopped, and after the {@code PATIENCE} (10 min) if all services still run.
+ * <p>Host N has the node ID mN and the agent name aN. A forced recovery follows after the {@code HOLD} (30 s) if a
+ * service has stopped, and after the {@code PATIENCE} (10 min) if all services still run.
  */
 class ForecasterTest {
 
@@ -177,7 +177,7 @@ class ForecasterTest {
         return forecastAsMaster(cluster.host1, lossOfHost2WithMaster("a1"));
     }
 
-    /** Asserts that the problem is reported in advance, is predicted, and really prevents the force. */
+    /** Asserts that the problem is reported in advance, is predicted, and really prevents the forced recovery. */
     private static void assertRefusalPredicted(FakeCluster cluster, Reason reason) {
         cluster.letAgentsObserve();
         assertThat(ForceFindings.of(cluster.host1.world(), "m1"))

@@ -27,13 +27,13 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the operator's command {@code holdfast heal now}, which requests a force. The request skips delays and
- * precautions, but not the conditions that prevent certain damage.
+ * Tests the operator's command {@code holdfast heal now}, which requests a forced recovery. The request skips delays
+ * and precautions, but not the conditions that prevent certain damage.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
- * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
- * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
- * {@code HOLD} (30 s) has passed.
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
+ * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
+ * the {@code HOLD} (30 s) has passed.
  */
 class HealNowTest {
     private static final LocalFacts.AddressChange ADDRESS_CHANGE =
@@ -65,7 +65,7 @@ class HealNowTest {
         cluster.host1.assertForcesWithin(ROUND);
     }
 
-    /** A host that is not MASTER lacks some of the evidence for a force until it polls after the request. */
+    /** A host that is not MASTER lacks some of the evidence for a forced recovery until it polls after the request. */
     @ClusterTest(managers = 2)
     void delaysHealNowUntilManagersAreProbed(FakeCluster cluster) {
         cluster.host1.setMaster(false);
@@ -102,7 +102,7 @@ class HealNowTest {
     void overridesCooldownOnlyOnceForHealNow(FakeCluster cluster) {
         cluster.host1.forceResult = Result.FAILURE;
         cluster.loseHosts(2);
-        // Three forces fail in this time, which starts the cooldown of ten minutes.
+        // Three forced recoveries fail in this time, which starts the cooldown of ten minutes.
         cluster.runSeconds(200);
         cluster.host1.requestHealNow();
         cluster.runSeconds(60);
@@ -142,7 +142,7 @@ class HealNowTest {
         cluster.loseHosts(3);
         cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.QUORUM_STILL_POSSIBLE);
 
-        // The quorum is really lost, but host 1 is unfit to force.
+        // The quorum is really lost, but host 1 is in no state to force a new cluster.
         cluster.host1.addressChange = Optional.of(ADDRESS_CHANGE);
         cluster.loseHosts(2);
         cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.ADDRESS_CHANGED);

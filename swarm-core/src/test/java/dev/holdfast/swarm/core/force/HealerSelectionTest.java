@@ -33,14 +33,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that exactly one host runs a force. The VRRP MASTER does so itself, or delegates the force if it is unable to
- * (RECOVERY_DELEGATED) or another survivor has a newer Raft state (BETTER_CANDIDATE). Most tests lose three of five
- * managers, so that hosts 1 and 2 survive.
+ * Tests that exactly one host forces a new cluster. The VRRP MASTER does so itself, or delegates the recovery if it is
+ * unable to (RECOVERY_DELEGATED) or another survivor has a newer Raft state (BETTER_CANDIDATE). Most tests lose three
+ * of five managers, so that hosts 1 and 2 survive.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
- * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
- * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
- * {@code HOLD} (30 s) has passed. Times in plain seconds are generous bounds unless a comment explains them.
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
+ * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
+ * the {@code HOLD} (30 s) has passed. Times in plain seconds are generous bounds unless a comment explains them.
  */
 @Tag("slow")
 class HealerSelectionTest {
@@ -69,7 +69,7 @@ class HealerSelectionTest {
         assertThat(cluster.hostsThatForced()).isEmpty();
     }
 
-    /** Host 2's manager is alive. Its agent may only be unreachable, and about to force too. */
+    /** Host 2's manager is alive. Its agent may only be unreachable, and about to force a new cluster too. */
     @ClusterTest(managers = 5)
     void refusesIfOtherSurvivorHasNoAgent(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
@@ -88,7 +88,7 @@ class HealerSelectionTest {
     @ClusterTest(managers = 5)
     void prefersMasterWithSmallerNodeId(FakeCluster cluster) {
         cluster.host2.setMaster(true);
-        // An unreachable gateway holds host 1 back, so that host 2 has the chance to force first.
+        // An unreachable gateway blocks host 1, so that host 2 has the chance to force a new cluster first.
         cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
         cluster.loseHosts(3, 4, 5);
         cluster.runSeconds(60);
@@ -153,7 +153,7 @@ class HealerSelectionTest {
         cluster.host1.setMaster(false);
         cluster.host2.setMaster(true);
         cluster.loseHosts(3, 4, 5);
-        // A third agent keeps asking host 1 to heal, for twice the hold.
+        // A third agent keeps asking host 1 to recover the Swarm, for twice the hold.
         for (int i = 0; i < 2 * HOLD.toSeconds(); i++) {
             cluster.run(ROUND);
             cluster.host1.builder.apply(new Observation.PeerRequested("a3", new PeerRequest.Heal()));
@@ -198,28 +198,28 @@ class HealerSelectionTest {
         cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
     }
 
-    /** If the gateway exists but is unreachable, every host that the MASTER still reaches may be cut off too. */
+    /** If the gateway exists but is unreachable, every host that the MASTER still reaches may be isolated too. */
     @ClusterTest(managers = 5)
-    void doesNotDelegateIfMasterIsCutOff(FakeCluster cluster) {
+    void doesNotDelegateIfMasterIsIsolated(FakeCluster cluster) {
         cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
         cluster.loseHosts(3, 4, 5);
         cluster.assertRefusesAfter(SEVERAL_HOLDS, Reason.WITNESS_UNREACHABLE);
     }
 
-    /** A node can still come up as leader after a force that seemed to fail. */
+    /** A node can still come up as leader after a forced recovery that seemed to fail. */
     @ClusterTest(managers = 5)
     void doesNotDelegateWhileOwnForceMayStillSucceed(FakeCluster cluster) {
         cluster.host1.forceResult = Result.FAILURE;
         cluster.loseHosts(3, 4, 5);
         cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
 
-        // Until the cooldown after its force ends, host 1 refuses instead of asking host 2.
+        // Until the cooldown after its forced recovery ends, host 1 refuses instead of asking host 2.
         cluster.host1.state = DOCKER_DOWN;
         cluster.assertRefusesAfter(ForceAttempts.COOLDOWN.minusSeconds(100), Reason.DOCKER_UNAVAILABLE);
     }
 
     @ClusterTest(managers = 5)
-    void prefersMasterThatIsAbleToHeal(FakeCluster cluster) {
+    void prefersMasterThatIsAbleToRecover(FakeCluster cluster) {
         cluster.host1.makeStateDirReadOnly();
         cluster.host2.setMaster(true);
         cluster.loseHosts(3, 4, 5);
@@ -284,13 +284,13 @@ class HealerSelectionTest {
         FakeCluster cluster = FakeCluster.withManagers(2);
         cluster.deployOn(List.of(1), "web");
         cluster.host1.setMaster(master);
-        // Host 2 still has a leader, so this time counts towards no delay.
+        // Host 2 still has a leader, so this time counts toward no delay.
         cluster.host1.state = NO_LEADER;
         cluster.run(LONGER_THAN_PATIENCE);
         cluster.loseHosts(2);
         cluster.host1.setMaster(true);
         cluster.assertWaitsAfter(HOLD.minusSeconds(5), Reason.HOLD);
-        // Because web still runs, the force waits for the longer PATIENCE (10 min).
+        // Because web still runs, the forced recovery waits for the longer PATIENCE (10 min).
         Duration margin = ofSeconds(100);
         cluster.assertWaitsAfter(PATIENCE.minus(margin), Reason.SERVICES_STILL_RUNNING);
         cluster.host1.assertForcesWithin(margin);

@@ -21,9 +21,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the arithmetic of {@link NoQuorumAlive}, which refuses a force while enough managers are alive to elect a
- * leader. The agent runs on m1, and knows two lists of managers: that of the last leader, and that of its own Docker
- * daemon.
+ * Tests the arithmetic of {@link NoQuorumAlive}, which refuses a forced recovery while enough managers are alive to
+ * elect a leader. The agent runs on m1, and knows two lists of managers: that of the last leader, and that of its own
+ * Docker daemon.
  *
  * <p>To enumerate the cases, a set of other managers is written as a bit mask: bit 0 stands for m2, bit 1 for m3, and
  * so on.

@@ -23,14 +23,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that a force does not discard a newer Raft state on another host. While the agent of that host reports, host 1
- * defers to it (BETTER_CANDIDATE). If a host with the result of a force is lost, host 1 waits for it
- * (NEWER_STATE_UNREACHABLE) until the {@code PATIENCE} (10 min) ends.
+ * Tests that a forced recovery does not discard a newer Raft state on another host. While the agent of that host
+ * reports, host 1 defers to it (BETTER_CANDIDATE). If a host with the result of a forced recovery is lost, host 1 waits
+ * for it (NEWER_STATE_UNREACHABLE) until the {@code PATIENCE} (10 min) ends.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
- * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
- * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
- * {@code HOLD} (30 s) has passed. Times in plain seconds are generous bounds unless a comment explains them.
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
+ * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
+ * the {@code HOLD} (30 s) has passed. Times in plain seconds are generous bounds unless a comment explains them.
  */
 @Tag("slow")
 class RaftStateIsNewestTest {
@@ -103,7 +103,7 @@ class RaftStateIsNewestTest {
         loseQuorumWithNewerStateOnHost2(cluster);
         cluster.host2.assertForcesWithin(ofSeconds(50));
 
-        // Host 1 follows the leader from before the force, so it does not get the state of host 2.
+        // Host 1 follows the leader from before the forced recovery, so it does not get the state of host 2.
         cluster.host1.state = HAS_LEADER;
         cluster.runSeconds(30);
         cluster.loseHosts(2);

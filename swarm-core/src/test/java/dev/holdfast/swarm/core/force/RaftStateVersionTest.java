@@ -20,18 +20,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests how an agent tracks the {@link StateVersion} of its node's Raft state. The version consists of a Raft index and
- * an epoch, which counts the forces and starts at 0. A manual force, simulated by {@code becomeOnlyManager}, is always
- * reported. It raises the epoch only if the agent could have made the same force; otherwise the real Swarm may live on
- * elsewhere and must not be outranked.
+ * an epoch, which counts the forced recoveries and starts at 0. A manual forced recovery, simulated by
+ * {@code becomeOnlyManager}, is always reported. It raises the epoch only if the agent could have performed the same
+ * forced recovery; otherwise the real Swarm may live on elsewhere and must not be outranked.
  *
  * <p>The agent reads two indexes. {@code indexInApi} is what Docker reports while it has a leader, and becomes the
  * index of the version. {@code indexOnDisk} is the end of the Raft log, unknown unless a test sets it. A log that ends
  * more than 20 entries before what the agent has seen was restored from a backup.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
- * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a
- * leader. Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces when the
- * {@code HOLD} (30 s) has passed.
+ * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
+ * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
+ * the {@code HOLD} (30 s) has passed.
  */
 class RaftStateVersionTest {
     /** The index that all hosts report at the start. */
@@ -46,7 +46,7 @@ class RaftStateVersionTest {
     private static final Duration INACTIVE_DEBOUNCE = Duration.ofMinutes(1);
     /** A shorter time without a leader may be the election after a demotion. */
     private static final Duration LONGEST_ELECTION = HOLD;
-    /** Long enough for the agent to notice a loss, but too short for it to force by itself. */
+    /** Long enough for the agent to notice a loss, but too short for it to force a new cluster by itself. */
     private static final Duration SHORTER_THAN_HOLD = HOLD.minusSeconds(10);
 
     @ClusterTest(managers = 5)
@@ -104,7 +104,7 @@ class RaftStateVersionTest {
         assertThat(cluster.host1.version().index()).isEqualTo(40);
     }
 
-    /** The log lacks 300 entries that the lost host 2 may have. Only the operator may give them up. */
+    /** The log lacks 300 entries that the lost host 2 may have. Only the operator may discard them. */
     @ClusterTest(managers = 2)
     void refusesTruncatedLogAfterAgentRestartUntilHealNow(FakeCluster cluster) {
         cluster.host1.indexOnDisk = 900;
@@ -130,7 +130,7 @@ class RaftStateVersionTest {
         cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
     }
 
-    /** The quorum is really lost and host 1 is not isolated, so this manual force raises the epoch. */
+    /** The quorum is really lost and host 1 is not isolated, so this manual forced recovery raises the epoch. */
     @ClusterTest(managers = 3)
     void reportsManualForceOnAllHostsForOneDay(FakeCluster cluster) {
         cluster.loseHosts(2, 3);
@@ -154,7 +154,7 @@ class RaftStateVersionTest {
     /** The node list looks as after a demotion. But a demotion needs a leader, and there was none for too long. */
     @ClusterTest(managers = 2)
     void detectsManualForceEvenIfOthersAreDemotedAtOnce(FakeCluster cluster) {
-        // Observe mode keeps the agent from forcing first.
+        // The observe policy keeps the agent from forcing a new cluster first.
         cluster.host1.setHealMode(HealMode.OBSERVE);
         cluster.loseHosts(2);
         cluster.run(LONGEST_ELECTION.plusSeconds(10));
@@ -175,9 +175,9 @@ class RaftStateVersionTest {
         assertThat(ForceFindings.of(cluster.host1.world(), "m1")).isEmpty();
     }
 
-    /** The agent would not have forced, because hosts 2 and 3 still report a leader. */
+    /** The agent would not have forced a new cluster, because hosts 2 and 3 still report a leader. */
     @ClusterTest(managers = 3)
-    void keepsEpochAfterManualForceBesideWorkingQuorum(FakeCluster cluster) {
+    void keepsEpochAfterManualForceWhileOthersHaveQuorum(FakeCluster cluster) {
         cluster.host1.state = NO_LEADER;
         cluster.run(SHORTER_THAN_HOLD);
         cluster.host1.becomeOnlyManager();
@@ -185,7 +185,10 @@ class RaftStateVersionTest {
         assertReportsManualForce(cluster.host1, /* epoch= */ 0);
     }
 
-    /** The agent would not have forced, because an unreachable gateway suggests that only host 1 is cut off. */
+    /**
+     * The agent would not have forced a new cluster, because an unreachable gateway suggests that only host 1 is
+     * isolated.
+     */
     @ClusterTest(managers = 3)
     void keepsEpochAfterManualForceOnIsolatedHost(FakeCluster cluster) {
         cluster.loseHosts(2, 3);
@@ -196,7 +199,7 @@ class RaftStateVersionTest {
         assertReportsManualForce(cluster.host1, /* epoch= */ 0);
     }
 
-    /** The agent would not have forced, because the forced state is older than one that it has seen. */
+    /** The agent would not have forced a new cluster, because the forced state is older than one that it has seen. */
     @ClusterTest(managers = 2)
     void keepsEpochAfterManualForceFromBackup(FakeCluster cluster) {
         cluster.host1.indexInApi = INDEX_SEEN_BY_AGENT;
@@ -210,7 +213,7 @@ class RaftStateVersionTest {
         assertReportsManualForce(cluster.host1, /* epoch= */ 0);
     }
 
-    /** The agent would not have forced, because it never saw that the leader was lost. */
+    /** The agent would not have forced a new cluster, because it never saw that the leader was lost. */
     @ClusterTest(managers = 2)
     void keepsEpochAfterManualForceWhileAgentWasStopped(FakeCluster cluster) {
         cluster.loseHosts(2);

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tests each check of the {@link Gate}. Every case starts on manager m1 of a healthy Swarm with three managers, and
  * sets up a situation in which exactly one check blocks the proposed action.
  *
- * <p>Host N has the node id mN and the agent aN. {@code runSeconds} lets time pass with regular polls of Docker, and
+ * <p>Host N has the node ID mN and the agent aN. {@code runSeconds} lets time pass with regular polls of Docker, and
  * {@code advanceClock} without them. Recording an action as {@code RUNNING} starts the <em>final check</em>, the
  * stricter pass through the gate right before execution.
  */
@@ -58,7 +58,7 @@ class GateTest {
     /** The delay after the first failure of {@link #REMOVE}. */
     private static final int FAILURE_BACKOFF_SECONDS = 30;
 
-    /** The delay after a cancelled attempt. */
+    /** The delay after a canceled attempt. */
     private static final int CANCEL_BACKOFF_SECONDS = 10;
 
     /** An agent counts as absent after this time without a report. */
@@ -376,7 +376,7 @@ class GateTest {
 
     @ParameterizedTest
     @CsvSource({"a3, true", "worker, false"})
-    void beginsNoClusterActionWhileAgentOfManagerIsNotUnderstood(String agent, boolean refused) {
+    void refusesNewClusterActionWhileManagersReportIsUnreadable(String agent, boolean refused) {
         World world = healthy()
                 .receiveReports(AgentReport.notUnderstood(agent))
                 .runSeconds(1)

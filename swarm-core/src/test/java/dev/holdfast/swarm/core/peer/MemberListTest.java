@@ -16,7 +16,7 @@ class MemberListTest {
     private static final MemberList TWO_HOSTS =
             MemberList.EMPTY.join("a", HOST_A).join("b", HOST_B);
 
-    /** A virtual address that an operator allows containers to claim. */
+    /** A VIP that an operator allows containers to claim. */
     private static final InetAddress ADDRESS = InetAddress.ofLiteral("10.0.0.53");
 
     private static final MemberList ALLOWED = MemberList.EMPTY.allow(ADDRESS, /* routerId= */ 53);

@@ -18,41 +18,42 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the advice that {@link HealerSelection} gives to VRRP on a host without a Swarm leader: whether the host can
- * leave the healing to others, and whether it should refrain from preempting (taking the VIPs from) the current
+ * Tests the advice that {@link MastershipAdvice} gives to VRRP on a host without a Swarm leader: whether the host can
+ * leave the recovery to others, and whether it should refrain from preempting (taking the VIPs from) the current
  * MASTER. In the {@link FakeCluster}, host 1 starts as MASTER, and all managers have a leader.
  */
-class HealerMastershipTest {
+class MastershipAdviceTest {
 
     @ClusterTest(managers = 5)
-    void leavesHealingOnlyToLeaderOrCapableMaster(FakeCluster cluster) {
+    void leavesRecoveryOnlyToLeaderOrCapableMaster(FakeCluster cluster) {
         // The other hosts still have a leader.
         cluster.host1.state = NO_LEADER;
         cluster.letAgentsObserve();
-        assertThat(leavesHealingToOthers(cluster.host1)).isTrue();
+        assertThat(leavesRecoveryToOthers(cluster.host1)).isTrue();
 
-        // No host has a leader. Host 1 must heal as MASTER, and host 2 can rely on that.
+        // No host has a leader. Host 1 must recover the Swarm as MASTER, and host 2 can rely on that.
         cluster.loseLeader();
         cluster.letAgentsObserve();
-        assertThat(leavesHealingToOthers(cluster.host1)).isFalse();
-        assertThat(leavesHealingToOthers(cluster.host2)).isTrue();
+        assertThat(leavesRecoveryToOthers(cluster.host1)).isFalse();
+        assertThat(leavesRecoveryToOthers(cluster.host2)).isTrue();
 
-        // A MASTER in observe mode does not heal. That suffices only for a host that would not heal either.
+        // A MASTER under the observe policy does not recover the Swarm. That suffices only for a host that would not
+        // recover the Swarm either.
         cluster.host1.setHealMode(HealMode.OBSERVE);
         cluster.letAgentsObserve();
-        assertThat(leavesHealingToOthers(cluster.host2)).isFalse();
+        assertThat(leavesRecoveryToOthers(cluster.host2)).isFalse();
         cluster.host2.setHealMode(HealMode.MANUAL);
-        assertThat(leavesHealingToOthers(cluster.host2)).isTrue();
+        assertThat(leavesRecoveryToOthers(cluster.host2)).isTrue();
 
         // Two MASTERs never rely on each other.
         cluster.host2.setMaster(true);
         cluster.letAgentsObserve();
-        assertThat(leavesHealingToOthers(cluster.host1) || leavesHealingToOthers(cluster.host2))
+        assertThat(leavesRecoveryToOthers(cluster.host1) || leavesRecoveryToOthers(cluster.host2))
                 .isFalse();
     }
 
     @ClusterTest(managers = 5)
-    void doesNotPreemptIfMasterHasLeaderOrThisHostIsCutOff(FakeCluster cluster) {
+    void doesNotPreemptIfMasterHasLeaderOrThisHostIsIsolated(FakeCluster cluster) {
         // Host 2 has no leader, but the MASTER has one.
         cluster.host2.state = NO_LEADER;
         cluster.letAgentsObserve();
@@ -68,18 +69,18 @@ class HealerMastershipTest {
         cluster.letAgentsObserve();
         assertThat(MastershipAdvice.shouldNotPreempt(cluster.host2.world())).isFalse();
 
-        // Host 2 is cut off.
+        // Host 2 is isolated.
         cluster.host2.setGatewayOutcome(Witness.Outcome.SILENT);
         cluster.letAgentsObserve();
         assertThat(MastershipAdvice.shouldNotPreempt(cluster.host2.world())).isTrue();
     }
 
     @Test
-    void leavesHealingToOthersIfHostWasNeverInSwarm() {
+    void leavesRecoveryToOthersIfHostWasNeverInSwarm() {
         FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 1);
         cluster.host(3).state = INACTIVE;
         cluster.letAgentsObserve();
-        assertThat(leavesHealingToOthers(cluster.host(3))).isTrue();
+        assertThat(leavesRecoveryToOthers(cluster.host(3))).isTrue();
     }
 
     /** A newly started agent waits one minute for reports, unless it has no channel to other agents. */
@@ -98,7 +99,7 @@ class HealerMastershipTest {
                 .isFalse();
     }
 
-    private static boolean leavesHealingToOthers(FakeCluster.Host host) {
+    private static boolean leavesRecoveryToOthers(FakeCluster.Host host) {
         return MastershipAdvice.canLeaveHealingToOthers(host.world());
     }
 }
