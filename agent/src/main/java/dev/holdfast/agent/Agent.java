@@ -96,8 +96,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The running daemon and its composition root: creates the VRRP engine, health trackers, notify hooks, Swarm
- * healing, the channel to other agents, the HTTP server and the control socket, and connects them.
+ * The running daemon and its composition root. It creates the VRRP engine, the health trackers, the notify hooks,
+ * self-healing, the channel to the other agents, the HTTP server and the control socket, and connects them.
  *
  * <p>{@link AgentSignalLoop} drives the life cycle:
  * <ol>
@@ -105,12 +105,12 @@ import org.slf4j.LoggerFactory;
  * others does not delay the first advertisement.
  * <li>{@link #reload} may run any number of times. The VRRP engine gets the new configuration first, because it
  * may reject it. The other components follow only if it does not.
- * <li>{@link #stop} ends healing, hands the addresses over, and closes the rest. An agent cannot be restarted.
+ * <li>{@link #stop} stops self-healing, hands the VIPs over, and closes the rest. An agent cannot be restarted.
  * </ol>
  *
- * <p>These three steps hold this object's lock. Status queries and the components' callbacks run on other
- * threads, including the VRRP event loop, and must not take the lock, because its holder waits for that loop.
- * The mutable fields that they read are volatile.
+ * <p>These three steps hold this object's lock. Status queries and the components' callbacks run on other threads,
+ * including the VRRP event loop. They must not take the lock, because the thread that holds it waits for that loop, and
+ * the two would deadlock. The mutable fields that they read are therefore volatile.
  */
 public final class Agent {
     private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
@@ -121,7 +121,7 @@ public final class Agent {
     /** The timeout for a request to the VRRP engine at startup, when the host may be busy booting. */
     private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
-    /** How long the hand-overs of a planned stop may take together; VRRP version 2 takes 3 s at most. */
+    /** The timeout for handing over all VIPs when the agent stops. With VRRP version 2, this takes at most 3 s. */
     private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(10);
 
     /** The agent counts as unhealthy if the engine does not report its status in this time. */
@@ -130,10 +130,10 @@ public final class Agent {
     /** How long all hooks together may run when the agent stops. */
     private static final Duration STOP_HOOKS_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The number of simulated take-overs that gives the JIT compiler time to finish compiling the take-over code. */
+    /** The number of simulated failovers that gives the JIT compiler time to finish compiling the failover code. */
     private static final int FULL_WARM_UP_ITERATIONS = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
 
-    /** How long a small host may need to meet its peers after a boot. */
+    /** How long a non-urgent warm-up is postponed, so that a slow host can first connect to the other agents. */
     private static final Duration WARM_UP_DELAY = Duration.ofSeconds(30);
 
     private final ConfigWatcher configWatcher;
@@ -150,21 +150,21 @@ public final class Agent {
     private final VrrpEventDispatcher transitions;
     private final PriorityLog priorityChanges;
     private final Trackers trackers;
-    /** Manages the virtual addresses that follow a Swarm service from host to host. */
+    /** Manages the service VIPs, each of which follows a service's containers from host to host. */
     private final AddressFollower serviceAddresses;
 
     private final VrrpEngineApi engine;
-    /** Runs the healer, which is the loop that monitors and repairs the Swarm, while {@code swarm.enabled} is set. */
+    /** Runs the {@link Reconciler}, which monitors and repairs the Swarm, while {@code swarm.enabled} is set. */
     private final SwarmSupervisor swarm;
-    /** Holds the agents' shared member list, and configures the VRRP engine from that list and the file. */
+    /** Holds the shared member list, and configures the VRRP engine from that list and the configuration file. */
     private final ClusterVrrpBridge cluster;
 
     private final PeerChannelWiring peers;
-    /** Merges the values of {@code holdfast set} with the file, and passes the result to alerts and healing. */
+    /** Merges the values of {@code holdfast set} with the configuration file, for alerts and self-healing. */
     private final ClusterSettings settings;
 
     private final Maintenance maintenance;
-    /** Passes the healer's latest view of the Swarm to the trackers, which derive VRRP priorities from it. */
+    /** Passes the reconciler's latest view of the Swarm to the trackers, which derive VRRP priorities from it. */
     private final LatestSwarmSnapshot swarmPolls =
             new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::shouldNotPreempt);
 
@@ -302,7 +302,7 @@ public final class Agent {
                 () -> StateFile.format(
                         config.vrrp(), transitions::state, transitions::priority, transitions::groupState));
         startVrrp();
-        // The servers load many classes, and the first advert need not wait for that.
+        // The servers start after VRRP, so that loading their many classes does not delay the first advertisement.
         control = ControlServer.open(
                 runDir,
                 ControlCommands.handlers(
@@ -319,7 +319,7 @@ public final class Agent {
                         maintenance,
                         this::reload));
         http = new HttpApi(config.http().listen(), config.http().allowedHosts(), pages, eventStreams);
-        // Healing starts last because the Docker client takes longest to load.
+        // Self-healing starts last, because the Docker client takes the longest to load.
         applySwarmAndPeers(config);
         container.start(scheduler, () -> config, stateDir);
         history.start(monitor::resume);
@@ -328,15 +328,15 @@ public final class Agent {
         configWatcher.start(scheduler, Path.of(loaded.positions().file()), this::hasHighAdvertRate);
     }
 
-    /** Returns whether adverts are so frequent that interpreted code or a garbage collection could delay them. */
+    /** Returns whether advertisements are so frequent that interpreted code or garbage collection could delay them. */
     private boolean hasHighAdvertRate() {
         return config.vrrp().isBusy();
     }
 
-    /** Starts the VRRP instances and their trackers, and warms up the code that a take-over runs. */
+    /** Starts the VRRP instances and their trackers, and warms up the failover code. */
     private void startVrrp() {
         applyRealTime(config.vrrp().realTime());
-        // At high advert rates, interpreted code misses its deadlines, so the warm-up has to finish first.
+        // At high advertisement rates, interpreted code misses its deadlines, so the warm-up has to finish first.
         boolean warmUpFirst = hasHighAdvertRate();
         if (warmUpFirst) {
             engine.rehearse(FULL_WARM_UP_ITERATIONS);
@@ -344,7 +344,9 @@ public final class Agent {
         cluster.apply(config, START_TIMEOUT);
         running = true;
         if (!warmUpFirst) {
-            // Cold code costs a take-over milliseconds. With slow adverts, meeting the peers matters more.
+            // Without a warm-up, a failover takes a few milliseconds longer. That matters only if an advertisement
+            // interval is below one second. Otherwise, postpone the warm-up so that the agent can connect to its peers
+            // first.
             boolean fast = config.vrrp().specs().stream()
                     .anyMatch(spec -> spec.advertInterval().toSeconds() == 0);
             CompletableFuture.delayedExecutor(
@@ -374,8 +376,8 @@ public final class Agent {
     private void applyRealTime(boolean realTime) {
         // The event loop starts with normal scheduling, so there is nothing to turn off at startup.
         if (realTime || running) {
-            // Wait, so that the change precedes the first advert. Without real-time scheduling, a garbage collection
-            // on a busy host can pause the event loop for 150 ms.
+            // Wait, so that the change takes effect before the first advertisement. Without real-time scheduling, a
+            // garbage collection on a busy host can pause the event loop for 150 ms.
             await(
                     engine.realTime(realTime)
                             .thenAccept(refused -> refused.ifPresent(reason ->
@@ -399,7 +401,7 @@ public final class Agent {
 
     /**
      * Locks the state directory, so that two agents cannot overwrite each other's state. The lock is skipped if both
-     * healing and the peer channel are disabled.
+     * self-healing and the peer channel are disabled.
      */
     private void lockStateDir(HoldfastConfig newConfig) throws IOException {
         boolean needsStateDir = newConfig.swarm().enabled() || newConfig.peers().isEnabled();
@@ -414,12 +416,12 @@ public final class Agent {
                             + ". Stop the other agent first, because a host needs either the package or the container, not both",
                     e);
         } catch (IOException e) {
-            // VRRP works without the folder. The parts that need it report their own errors.
+            // VRRP works without the state directory. The components that need it report their own errors.
             LOG.warn("{}", e.getMessage());
         }
     }
 
-    /** Reads the configuration again and applies it. If it is invalid, logs all faults and changes nothing. */
+    /** Reads the configuration again and applies it. If it is invalid, logs all errors and changes nothing. */
     public synchronized ReloadResult reload() {
         if (!running) {
             return new ReloadResult(List.of("the agent is stopping"), List.of());
@@ -502,8 +504,8 @@ public final class Agent {
     }
 
     /**
-     * Hands the virtual addresses over to another host, runs the stop hooks and closes all components. Blocks for a
-     * few seconds if no host takes over.
+     * Hands the VIPs over to another host, runs the stop hooks and closes all components. Blocks for a few seconds if
+     * no host takes over.
      */
     public synchronized void stop() {
         LOG.info("Leaving");
@@ -530,7 +532,10 @@ public final class Agent {
         LOG.info("Gone");
     }
 
-    /** Runs before the hand-over, so that a stopping agent cannot start to re-form the Swarm. */
+    /**
+     * Stops everything that acts on the cluster. This precedes the handover, so that an agent that is shutting down
+     * cannot start a forced recovery.
+     */
     private void stopClusterWork() {
         settings.stop();
         // Alerts are left to the hosts that keep running.
@@ -559,13 +564,16 @@ public final class Agent {
         }
     }
 
-    /** Makes a running {@link #stop} release the addresses at once, even if no host takes over. */
+    /** Makes a {@link #stop} that is in progress release the VIPs immediately, even if no host takes over. */
     public void skipHandOver() {
         LOG.info("Stopping without waiting for another host to take over");
         CompletableFuture<Void> _ = engine.stop();
     }
 
-    /** Returns whether this host need not become MASTER to heal, because another has a Swarm leader or can heal. */
+    /**
+     * Returns whether this host can leave quorum recovery to the others, because one of them sees a Swarm leader or is
+     * a MASTER that can recover the Swarm itself.
+     */
     private boolean canLeaveHealingToOthers() {
         return swarm.reconciler()
                 .map(Reconciler::world)
@@ -578,7 +586,7 @@ public final class Agent {
         return config.scriptsMayForce();
     }
 
-    /** Returns whether this host, which has no Swarm leader, should leave the addresses with their MASTER. */
+    /** Returns whether this host, which has no Swarm leader, should leave the VIPs with their current MASTER. */
     private boolean shouldNotPreempt() {
         return swarm.reconciler()
                 .map(Reconciler::world)
@@ -596,7 +604,7 @@ public final class Agent {
                 .toList();
     }
 
-    /** Routes a request from another agent. All requests that are not listed here concern healing. */
+    /** Routes a request from another agent. Any request that is not listed here is meant for self-healing. */
     private PeerReply handlePeerRequest(String from, PeerRequest request) {
         return switch (request) {
             case PeerRequest.Status status -> statusService.handleStatusRequest(status);
@@ -606,15 +614,15 @@ public final class Agent {
         };
     }
 
-    /** Returns whether the HTTP server listens. Also true before the server exists, which is not a failure. */
+    /** Returns whether the HTTP server is listening. Also true before it has been created, which is not a failure. */
     private boolean isHttpOpen() {
         HttpApi api = http;
         return api == null || api.address().isPresent();
     }
 
     /**
-     * Returns whether the VRRP event loop responds. The systemd watchdog uses this check, which ignores healing so
-     * that a healing fault cannot get the agent killed.
+     * Returns whether the VRRP event loop responds. The systemd watchdog uses this check, which ignores self-healing so
+     * that a failure there cannot get the agent killed.
      */
     boolean isAlive() {
         return queryInstances().isPresent();
@@ -634,7 +642,7 @@ public final class Agent {
         CompletableFuture<List<InstanceStatus>> instancesFuture = engine.status();
         CompletableFuture<EngineStatus> engineStatus = engine.engineStatus();
         try {
-            // Routers for addresses that follow a Swarm service are reported apart from the configured instances.
+            // The virtual routers of service VIPs are reported separately from the configured instances.
             List<AgentStatus.Instance> configuredInstances = new ArrayList<>();
             List<InstanceStatus> serviceRouters = new ArrayList<>();
             for (InstanceStatus instance : awaitStatus(instancesFuture)) {
@@ -723,7 +731,7 @@ public final class Agent {
         return peers.peers();
     }
 
-    /** Passes a VRRP transition on to hooks, the notify FIFO and healing. Runs on the VRRP event loop. */
+    /** Passes a VRRP transition on to the hooks, the notify FIFO and self-healing. Runs on the VRRP event loop. */
     private void onTransition(NotifyEvent transition) {
         if (!ServiceRouters.isServiceRouter(transition.name())) {
             hooks.onTransition(transition);
@@ -737,7 +745,7 @@ public final class Agent {
         return swarm.reconciler().flatMap(healer -> healer.world().addressTracking().overlayPort());
     }
 
-    /** Updates the addresses that follow Swarm services, and publishes the healer's report to the other agents. */
+    /** Updates the service VIPs, and publishes the reconciler's report to the other agents. */
     private void onAddressesAssessed(AddressTracking latest) {
         serviceAddresses
                 .update(latest)

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs an {@link Agent} as a daemon: handles POSIX signals and reports the agent's state to systemd.
  *
- * <p>SIGHUP reloads the configuration. SIGTERM and SIGINT hand the addresses over to another host and stop the
- * agent; a second such signal skips the hand-over.
+ * <p>SIGHUP reloads the configuration. SIGTERM and SIGINT hand the VIPs over to another host and stop the agent. A
+ * second SIGTERM or SIGINT skips the handover.
  */
 final class AgentSignalLoop {
     private static final Logger LOG = LoggerFactory.getLogger(AgentSignalLoop.class);
@@ -80,8 +80,8 @@ final class AgentSignalLoop {
     }
 
     /**
-     * Skips the hand-over if a second stop signal arrives, and halts the JVM if the stop times out. Runs on a daemon
-     * thread that is never cancelled: after a timely stop, the process exits before the deadline.
+     * Skips the handover if a second stop signal arrives, and halts the JVM if the stop times out. This runs on a
+     * daemon thread that never needs to be canceled, because after a normal stop the process exits before the deadline.
      */
     private static void superviseStop(Agent agent, BlockingQueue<SignalRequest> requests) {
         long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
@@ -102,7 +102,7 @@ final class AgentSignalLoop {
      * Installs a handler that replaces the signal's default action. {@code sun.misc.Signal} is the JDK's only API for
      * that. This uses reflection, because javac warns about each direct use and the warning can't be suppressed.
      *
-     * @param name without SIG, for example HUP
+     * @param name the signal's name without the prefix SIG, for example HUP
      * @param action runs on a JDK thread and must return quickly
      */
     static void onSignal(String name, Runnable action) {

@@ -27,9 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives the VRRP engine's events. It logs them, remembers the state of each instance and sync group, and
- * forwards transitions to the hooks, the history and healing. It runs on the VRRP event loop, so nothing here
- * may block.
+ * Receives the VRRP engine's events. It logs them, remembers the state of each instance and sync group, and forwards
+ * transitions to the hooks, the history and self-healing. It runs on the VRRP event loop, so nothing here may block.
  */
 final class VrrpEventDispatcher implements EngineListener {
     private static final Logger LOG = LoggerFactory.getLogger(VrrpEventDispatcher.class);
@@ -45,7 +44,7 @@ final class VrrpEventDispatcher implements EngineListener {
     /**
      * Creates the listener. None of the consumers may block.
      *
-     * @param history receives each move of a virtual address to or from this host
+     * @param history receives each move of a VIP to or from this host
      * @param onTransition receives each transition of an instance or a sync group
      * @param onRivalGone is called when a competing MASTER has stepped down and this host remains MASTER
      */
@@ -83,7 +82,7 @@ final class VrrpEventDispatcher implements EngineListener {
                 to,
                 reason.text(),
                 detail.isEmpty() ? "" : " (" + detail + ")");
-        // Holding the address of a single service does not make this host responsible for healing the Swarm.
+        // Owning a service VIP does not make this host responsible for recovering the Swarm.
         if (!ServiceRouters.isServiceRouter(instance.name())) {
             mastership.onStateEntered(instance.id(), to);
         }

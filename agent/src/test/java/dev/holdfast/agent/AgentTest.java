@@ -56,12 +56,12 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests how {@link Agent} connects its components, with a real configuration file, control socket and HTTP
  * server, and a {@link FakeVrrpEngine} in place of the network.
  *
- * <p>Each test starts with one instance, VI_1, at priority 100. Its hook appends every transition to a log file,
- * and its tracker script lowers the priority by 30 while the file {@code unhealthy} exists. Its password, "s3cret",
- * must never appear in any output. Swarm healing is off.
+ * <p>Each test starts with one instance, VI_1, at priority 100. Its hook appends every transition to a log file, and
+ * its tracker script lowers the priority by 30 while the file {@code unhealthy} exists. Its password, "s3cret", must
+ * never appear in any output. Self-healing is off.
  *
- * <p>The fake engine starts each instance as BACKUP. It always reports three adverts rejected for a wrong password,
- * an address conflict with 02:00:00:00:00:07, and a clock difference of one hour to 10.0.0.61.
+ * <p>The fake engine starts each instance as BACKUP. It always reports three advertisements rejected for a wrong
+ * password, a VIP conflict with 02:00:00:00:00:07, and a clock difference of one hour to 10.0.0.61.
  */
 @Timeout(60)
 class AgentTest {
@@ -123,7 +123,7 @@ class AgentTest {
         assertThat(status.toString()).doesNotContain("s3cret");
     }
 
-    /** Interpreted code cannot keep up with 60 instances at 10 ms, and late adverts would cost the MASTER role. */
+    /** Interpreted code cannot keep up with 60 instances at 10 ms, and late advertisements would cause a failover. */
     @Test
     void warmsUpBeforeStartingManyFastInstances() throws Exception {
         assertThat(engine.get().warmedUpBeforeApply).isFalse();
@@ -245,7 +245,7 @@ class AgentTest {
     @Test
     void keepsRoleOfRenamedInstance() throws IOException {
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
-        // The interface and the virtual router id stay the same, so this is the same router.
+        // The interface and the virtual router ID stay the same, so this is the same router.
         writeConfig(100, "Gateway");
         agent.reload();
         await().until(() -> readStateFile().equals("INSTANCE Gateway MASTER 100\n"));
@@ -288,7 +288,7 @@ class AgentTest {
         assertThat(runCommand("alerts test"))
                 .as("no receiver is configured yet")
                 .isEqualTo(ExitCode.FAILED);
-        // Remove all instances, because the fake engine reports an address conflict (an error) for each.
+        // Remove all instances, because the fake engine reports a VIP conflict (an error) for each.
         Files.writeString(
                 configFile, "holdfast { vrrp = null, alerts.command = /usr/bin/false }", StandardOpenOption.APPEND);
         assertThat(runCommand("reload")).isEqualTo(ExitCode.DONE);
@@ -296,7 +296,7 @@ class AgentTest {
         assertThat(problemCodes()).contains("alerts-failing");
         assertThat(runCommand("status --check localhost")).isEqualTo(ExitCode.DONE);
 
-        // Undelivered alerts were only a warning. A refused configuration is an error.
+        // Undelivered alerts were only a warning. A rejected configuration is an error.
         writeConfig(INVALID_PRIORITY, "VI_2");
         assertThat(runCommand("reload")).isEqualTo(ExitCode.CONFIGURATION);
         assertThat(runCommand("status")).isEqualTo(ExitCode.DONE);
@@ -451,7 +451,7 @@ class AgentTest {
         StringWriter err = new StringWriter();
         Cli cli = CliFixtures.nonInteractive(
                 (_, _, _) -> {
-                    throw new AssertionError("nothing is to be started");
+                    throw new AssertionError("the status command must not start an agent");
                 },
                 new PrintWriter(out),
                 new PrintWriter(err));
@@ -478,8 +478,8 @@ class AgentTest {
     @Test
     void skipsForceNewClusterHookOnceHealingIsEnabled() throws Exception {
         Path hookMarker = folder.resolve("ran");
-        // The hook adds one line to the marker per run. It exits before the Docker command, which is only there for
-        // the agent to detect. Under the policy "observe" the agent does not heal, so the hook may run.
+        // The hook adds one line to the marker per run. It exits before the Docker command, which is only there for the
+        // agent to detect. Under the policy "observe", the agent does not recover the Swarm, so the hook may run.
         Files.writeString(configFile, readOrEmpty(configFile) + """
                 holdfast.swarm { enabled = true, docker-host = "unix:///no/engine", heal.policy = observe }
                 holdfast.vrrp.instances.VI_1.notify.master = ["/bin/sh -c 'echo >> %s; exit; docker swarm init --force-new-cluster'"]
@@ -488,7 +488,7 @@ class AgentTest {
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
         await().until(() -> readOrEmpty(hookMarker).equals("\n"));
 
-        // Under "guarded" the agent heals the Swarm itself, so becoming MASTER again must not add a second line.
+        // Under "guarded", the agent recovers the Swarm itself, so becoming MASTER again must not add a second line.
         Files.writeString(configFile, readOrEmpty(configFile).replace("policy = observe", "policy = guarded"));
         agent.reload();
         engine.get().enter("VI_1", VrrpState.BACKUP, TransitionReason.MASTER_DOWN);

@@ -70,7 +70,10 @@ class DocumentationTest {
                 .allSatisfy(command -> assertThat(dev).contains("\n  " + command.group(1) + ")"));
     }
 
-    /** Docker gives 10.0.0.0/24 to the ingress network. On hosts in that subnet, a port in the mesh serves nobody. */
+    /**
+     * Docker assigns 10.0.0.0/24 to the ingress network by default. If the hosts are in the same subnet, ports that are
+     * published through the routing mesh are unreachable.
+     */
     @Test
     void examplesAvoidIngressSubnet() throws IOException {
         assertThat(pages().stream().flatMap(String::lines)).noneMatch(line -> line.contains("10.0.0."));
@@ -85,7 +88,7 @@ class DocumentationTest {
         }
     }
 
-    /** The site's build checks the links of the other pages. */
+    /** The build of the documentation site checks the links on all other pages. */
     @Test
     void readmeLinksOnlyToExistingFiles() {
         assertThat(FILE_LINK.matcher(read(ROOT.resolve("README.md"))).results().map(link -> link.group(1)))

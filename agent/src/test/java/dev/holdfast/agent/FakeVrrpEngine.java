@@ -135,7 +135,7 @@ final class FakeVrrpEngine implements VrrpEngineApi {
                 specs.stream().map(this::status).toList());
     }
 
-    /** Returns a status that always includes rejected adverts, an address conflict and a clock difference. */
+    /** Returns a status that always includes rejected advertisements, a VIP conflict and a clock difference. */
     private InstanceStatus status(InstanceSpec spec) {
         VrrpState state = states.getOrDefault(spec.id(), VrrpState.INIT);
         return new InstanceStatus(

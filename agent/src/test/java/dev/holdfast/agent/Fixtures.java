@@ -22,7 +22,7 @@ public final class Fixtures {
     private Fixtures() {}
 
     /**
-     * Returns an instance on eth0 with the address 10.0.0.70/24. Tests search output for its password to detect
+     * Returns an instance on eth0 with the VIP 10.0.0.70/24. Tests search output for its password to detect
      * leaks.
      */
     public static InstanceSpec spec(String name, int virtualRouterId, int priority) {

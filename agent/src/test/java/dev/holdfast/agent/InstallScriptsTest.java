@@ -18,15 +18,16 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The stubs keep their state in files under that root:
  * <ul>
  * <li>{@code service}: "old" or "new" for the running version, or else "stopped", "failed" or "activating"
- * <li>{@code backup}: if it exists, a hand-over succeeds, and its content is added to the agent's state file
+ * <li>{@code backup}: if it exists, a handover succeeds, and its content is added to the agent's state file
  * <li>{@code crashes}: if it exists, its content becomes the service's state after a restart
  * <li>{@code docker}: the state of Docker's unit
  * <li>{@code output}: the output of the last script
  * </ul>
  *
  * <p>Each test starts with the old version running as MASTER, a valid configuration (the word "good"), and no other
- * host to take over. The unpacked tarball is in {@code tar}. The scripts protect the address: they stop the old agent
- * early only if it is no longer MASTER, and replace a running agent only if the new version accepts the configuration.
+ * host to take over. The unpacked tarball is in {@code tar}. The scripts keep the VIP available: they stop the old
+ * agent early only if it is no longer MASTER, and replace a running agent only if the new version accepts the
+ * configuration.
  */
 class InstallScriptsTest {
     private static final String SETUP = "usr/lib/holdfast/lib/setup";
@@ -189,7 +190,7 @@ class InstallScriptsTest {
     void tarballKeepsAgentRunningIfCopyFails() throws Exception {
         letAnotherHostTakeOver();
         write("tar/usr/share/page", "");
-        write("usr/share", "not a folder");
+        write("usr/share", "not a directory");
         assertThat(run("tar/install.sh")).isEqualTo("old");
         Files.delete(root.resolve("usr/share"));
         assertThat(run("tar/install.sh")).isEqualTo("new");

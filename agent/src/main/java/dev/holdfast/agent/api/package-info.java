@@ -1,4 +1,10 @@
-/** The running agent's interfaces: read-only HTTP, and the control socket that the command line calls. */
+/**
+ * The interfaces through which users and tools reach a running agent.
+ *
+ * <p>{@code http} is the read-only HTTP server. {@code control} implements the Unix sockets that the command line
+ * connects to, and {@code commands} executes the requests that arrive there. Start reading at {@code HttpApi} or
+ * {@code ControlCommands}.
+ */
 @NullMarked
 package dev.holdfast.agent.api;
 

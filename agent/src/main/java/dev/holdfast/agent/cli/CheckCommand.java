@@ -116,8 +116,8 @@ record CheckCommand(Output output) implements Subcommand {
     }
 
     /**
-     * Returns the running cluster's single points of failure, which the file alone does not reveal. The list is
-     * empty unless an agent is running with this file.
+     * Returns the running cluster's single points of failure, which the file alone does not reveal. The list is empty
+     * unless an agent is running with this file.
      */
     private static List<Finding> findRedundancyRisks(Path runDir, Path file) {
         try {

@@ -22,7 +22,7 @@ import picocli.CommandLine.ParseResult;
  * or {@code --keepalived-conf} and {@code --config-id} for a keepalived.conf.
  */
 final class ConfigFileOptions {
-    /** Describes the default of the commands that ask the agent for its file. */
+    /** How the help describes the default for commands that ask the running agent which file it uses. */
     static final String RUNNING_AGENTS_FILE = "the running agent's file, or else " + DefaultPaths.CONFIG_FILE;
 
     private static final String KEEPALIVED = "--keepalived-conf";
@@ -77,14 +77,17 @@ final class ConfigFileOptions {
         return parsed.matchedOptionValue("--state-dir", DefaultPaths.STATE_DIR);
     }
 
-    /** Returns whether this is a container without a file of its own, for which {@link EnvironmentSetup} writes one. */
+    /**
+     * Returns whether the agent is configured by environment variables, because it runs in a container that has no
+     * configuration file. {@link EnvironmentSetup} then generates one.
+     */
     static boolean usesEnvironment(ParseResult parsed) {
         try {
             return OwnContainer.exists()
                     && !isFileSpecified(parsed)
                     && !ConfigDraft.hasSettings(DefaultPaths.CONFIG_FILE);
         } catch (IOException | UncheckedIOException e) {
-            // The loader names the fault.
+            // The file is unreadable. Loading it later reports the error.
             return false;
         }
     }

@@ -15,8 +15,8 @@ import picocli.CommandLine.ParseResult;
 /**
  * Implements {@code holdfast dropped}, which lists, shows or dismisses {@link DroppedChange}s.
  *
- * <p>After a forced recovery, the Swarm continues from one manager's Raft state. Changes that only the other managers had are
- * lost; the agents save them so that an operator can repeat them.
+ * <p>After a forced recovery, the Swarm continues from one manager's Raft state. Changes that only the other managers
+ * had are lost, so the agents save them for an operator to apply again.
  */
 record DroppedCommand(Output output) implements Subcommand {
     /** Leaves time for the agent to fetch all current specs from Docker. */

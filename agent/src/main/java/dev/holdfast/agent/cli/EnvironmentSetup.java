@@ -38,12 +38,15 @@ import picocli.CommandLine;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Configures a container from its {@link EnvironmentSettings}: as {@code join} does if a cluster has the address, and
- * as {@code init} does otherwise. Hosts that start together all find the address free, so the virtual router id and the
- * priority follow from the addresses, and not from what a host sees.
+ * Generates the configuration file of a container from its {@link EnvironmentSettings}. If a Holdfast cluster already
+ * owns the VIP, this works like {@code holdfast join}, and otherwise like {@code holdfast init}.
  *
- * <p>The file is written only when a variable has changed. A start after a boot or in a heal thus needs neither the
- * network nor another host.
+ * <p>Hosts that start at the same time all find the VIP unused, and must still end up with matching settings. The
+ * virtual router ID is therefore derived from the VIP, and the priority from the host's own IP address, rather than
+ * from the advertisements that a host happens to see.
+ *
+ * <p>The file is rewritten only when a variable has changed. When the container restarts, for example after a reboot or
+ * during a recovery, this class therefore needs neither the network nor another host.
  *
  * @param file the configuration that the agent will read
  */
@@ -51,7 +54,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
     private static final String HEADER =
             "# Generated from the HOLDFAST_ variables. Edits may be lost when they change. Checksum: ";
 
-    /** Brings the file up to date. Returns false, and says why, if the agent must not start. */
+    /** Brings the file up to date. If the agent must not start, prints the reason and returns false. */
     boolean write() throws ConfigException, InterruptedException {
         try {
             EnvironmentSettings settings = EnvironmentSettings.read(environment);
@@ -110,7 +113,10 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
         }
     }
 
-    /** Warns if the draft, which stems from this host's previous file or from the cluster, has another policy. */
+    /**
+     * Adds the policy to the draft. Prints a warning if the draft, which was copied from this host's previous file or
+     * from the cluster, already has a different initial policy.
+     */
     private void writePolicy(HealMode policy, ConfigDraft draft) throws ConfigException, IOException {
         if (draft.check()
                 .config()
@@ -134,7 +140,17 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
         }
     }
 
-    /** Returns the settings of whoever holds the address, else those that this host had for it, else new ones. */
+    /**
+     * Returns the text on which the new configuration is based. There are four cases, in this order:
+     *
+     * <ol>
+     *   <li>The VIP, the virtual router ID and the token are unchanged: the previous file is kept.
+     *   <li>A Holdfast cluster owns the VIP: this host joins it and copies its settings.
+     *   <li>No host owns the VIP, but the previous file has it: that file is kept.
+     *   <li>Otherwise, new settings are created. If another VRRP router owns the VIP, they are copied from its
+     *       advertisements.
+     * </ol>
+     */
     private String chooseText(EnvironmentSettings settings, ClusterSecret secret, Optional<HoldfastConfig> previous)
             throws ConfigException, GeneralSecurityException, InitRefusedException, InterruptedException, IOException {
         HostSurvey host = HostSurvey.collectWithoutDocker();
@@ -152,7 +168,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
         if (known.isPresent()
                 && known.get().virtualRouterId() == id
                 && previous.orElseThrow().peers().secrets().contains(secret)) {
-            // Nothing has changed on which the hosts must agree.
+            // None of the settings that all hosts must share has changed.
             return keep(known.get(), nic, priority, id);
         }
         InitWizard.VipLocation location;
@@ -168,12 +184,13 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
 
         requireUnused(id, location);
         if (known.isPresent() && location.master().isEmpty()) {
-            // The other hosts are only away, and will be back with these settings.
+            // No host owns the VIP, so assume that the other hosts are down and will return with the same settings.
             return keep(known.get(), nic, priority, id);
         }
         InitWizard wizard =
                 wizard(settings, host, "--virtual-router-id=" + id, "--nodes=" + host.hostName() + "=" + priority);
-        // Beside a keepalived, signed adverts would make two holders.
+        // An existing MASTER, such as keepalived, would not accept signed advertisements, and both hosts would claim
+        // the VIP. Signing is therefore required from the start only if there is no such MASTER.
         return HostCommands.adapt(wizard.collectSettings(location).text()) + "holdfast.peers.sign-adverts = "
                 + (location.master().isPresent() ? "auto" : "always");
     }
@@ -185,6 +202,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                 .findFirst();
     }
 
+    /** Returns the previous file's text, with overrides for the interface, the priority and the router ID. */
     private String keep(InstanceSpec router, InterfaceInfo nic, int priority, int id) throws IOException {
         return Files.readString(file).replaceFirst("^" + HEADER + ".*\n", "")
                 + "holdfast.vrrp.instances.\"%s\" { interface = \"%s\", priority = %d, virtual-router-id = %d }\n"
@@ -203,7 +221,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
     private void join(IpAddress vip, InterfaceInfo nic, int priority, ClusterSecret secret)
             throws ConfigException, GeneralSecurityException, InitRefusedException, InterruptedException, IOException {
         JoinCommand join = new JoinCommand(output, DefaultPaths.KEEPALIVED_CONF);
-        // With --token-file it asks nothing.
+        // --token-file only suppresses the prompts here. The token itself is passed to join() below.
         List<String> options =
                 List.of(vip.toString(), "--token-file=-", "--interface=" + nic.name(), "--priority=" + priority);
         try (JoinClient client = new JoinClient(
@@ -226,7 +244,10 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                         () -> new IllegalArgumentException("this host has no IP address of its own on " + nic.name()));
     }
 
-    /** Another free id is no way out of a collision, because the next host might not see the same routers. */
+    /**
+     * Fails if an unrelated router already uses the virtual router ID. Choosing a free ID automatically would be
+     * unsafe, because another host might see different routers and choose a different ID.
+     */
     private static void requireUnused(int id, InitWizard.VipLocation location) throws InitRefusedException {
         for (ObservedAdvert advert : location.adverts()) {
             if (location.master().isEmpty() && advert.virtualRouterId() == id) {
@@ -239,7 +260,10 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
         }
     }
 
-    /** Warns of variables that have no effect, because the container has a file of its own that does not substitute them. */
+    /**
+     * Warns about variables that have no effect, because the container has its own configuration file and that file
+     * does not refer to them.
+     */
     void warnOfUnusedVariables() {
         try {
             String text = Files.isRegularFile(file) ? Files.readString(file) : "";
@@ -249,7 +273,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                             output.err().println("warning: " + name + " is ignored, because " + file + " exists"));
             output.err().flush();
         } catch (IOException e) {
-            // The loader names the fault.
+            // The file is unreadable. Loading it later reports the error.
         }
     }
 }

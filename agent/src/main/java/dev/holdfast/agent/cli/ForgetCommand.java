@@ -56,7 +56,7 @@ record ForgetCommand(Output output) implements Subcommand {
                 + removal + services;
     }
 
-    /** Returns the Swarm's name for the host, if that is safe in a command. */
+    /** Returns the host name of the host's Swarm node, unless it has characters that are unsafe in a shell command. */
     private static Optional<String> findSwarmNode(String host, ClusterReport cluster) {
         List<ClusterReport.Agent> agents = cluster.agents().stream()
                 .filter(agent -> agent.name().equals(host) || agent.addresses().contains(host))

@@ -15,7 +15,7 @@ import picocli.CommandLine.ParseResult;
 record HealNowCommand(Output output) implements Subcommand {
     private static final Duration PREVIEW_TIMEOUT = Duration.ofSeconds(100);
     /**
-     * Covers four steps that may each take over a minute: waiting for an operation in progress, the force, the
+     * Covers four steps that may each take over a minute: waiting for an operation in progress, the forced recovery, the
      * leader election, and the recovery of the overlay network.
      */
     private static final Duration HEAL_TIMEOUT = Duration.ofMinutes(6);

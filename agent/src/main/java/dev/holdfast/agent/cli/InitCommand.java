@@ -145,7 +145,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             HostSurvey host = HostSurvey.collect(dockerHost());
             InitWizard wizard = new InitWizard(output, parsed, host);
             // --force overrides one safety check at a time. If it is needed to replace a file, it does not also permit
-            // an address conflict.
+            // a VIP conflict.
             boolean allowAddressConflict = force && !hasExistingConfig;
             InitWizard.VipLocation location = wizard.chooseVip(allowAddressConflict);
             return createConfiguration(parsed, wizard, location, policy, file);

@@ -78,7 +78,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                     output.err().println("warning: " + e.getMessage());
                     return new VipLocation(vip, nic, adverts, Optional.empty());
                 }
-                // If a Holdfast cluster has the address, the user needs "holdfast join" and not another address.
+                // If a Holdfast cluster owns the VIP, the user needs "holdfast join" rather than a different address.
                 boolean shouldJoinInstead = e.refusal() == InitRefusal.CLUSTER_RUNS;
                 boolean canAskAgain = isInteractive() && !parsed.hasMatchedOption("--vip") && !shouldJoinInstead;
                 if (!canAskAgain) {

@@ -209,7 +209,9 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
     }
 
-    /** Adds what a member needs: its name, the token, the members to contact first, and whether to sign advertisements. */
+    /**
+     * Adds what a member needs: its name, the token, the members to contact first, and whether to sign advertisements.
+     */
     private static void addMembershipSettings(
             ConfigDraft draft, HoldfastConfig baseConfig, String name, ClusterSecret secret, JoinPlan plan) {
         if (!name.equals(baseConfig.node())) {

@@ -48,7 +48,7 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
         warnings.forEach(warning -> err.println((warning.isError() ? "error: " : "warning: ") + warning.message()));
     }
 
-    /** Prints one line for each warning and fault of an invalid configuration. */
+    /** Prints one line for each warning and error of an invalid configuration. */
     ExitCode reportInvalidConfig(ConfigException e) {
         printWarnings(e.warnings());
         for (ConfigFault fault : e.faults()) {
@@ -57,7 +57,10 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
         return ExitCode.CONFIGURATION;
     }
 
-    /** Prints the problems of this process's container, and returns whether the command may go on. */
+    /**
+     * Prints the problems with the way this process's container was started, and returns whether the command may
+     * continue. If there are errors, the warnings are omitted.
+     */
     boolean reportContainer(List<Finding> findings) {
         boolean fit = findings.stream().noneMatch(Finding::isError);
         findings.stream()

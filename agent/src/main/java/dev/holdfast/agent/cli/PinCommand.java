@@ -26,7 +26,7 @@ import picocli.CommandLine.ParseResult;
 
 /** Implements {@code holdfast pin}, which constrains services to the hosts that have their data. */
 record PinCommand(Output output) implements Subcommand {
-    /** Each of the agent's requests to Docker can take 20 seconds during an election. */
+    /** Allows for several Docker requests by the agent, each of which can take 20 s during a leader election. */
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static final String SIDE_EFFECTS = """
@@ -113,7 +113,10 @@ record PinCommand(Output output) implements Subcommand {
         return filter(atRisk, service -> service.status() == Status.AT_RISK);
     }
 
-    /** Prints the named services, and returns those that need a pin. One unusable name fails the whole command. */
+    /**
+     * Prints the named services, and returns those that need a pin. The whole command fails if any of them is unknown
+     * or cannot be pinned.
+     */
     private List<PinCandidate> selectNamed(List<String> names, List<PinCandidate> services) throws ControlException {
         List<String> known = services.stream().map(PinCandidate::name).toList();
         for (String name : names) {
@@ -161,6 +164,7 @@ record PinCommand(Output output) implements Subcommand {
                         + " it holdfast.data=movable instead of pinning it.");
     }
 
+    /** Returns the reason why {@code --all} does not pin a service that is at risk, if there is one. */
     private static Optional<String> objection(PinCandidate service) {
         return switch (service.status()) {
             case SAFE, NOT_IN_STACK_FILE, AT_RISK -> Optional.empty();
@@ -220,7 +224,7 @@ record PinCommand(Output output) implements Subcommand {
         return pinned;
     }
 
-    /** Prints all constraints of each service, so that the lines can replace those in the file. */
+    /** Prints stack file snippets. They include all constraints of a service, so they can replace the existing list. */
     private void printStackFileLines(List<PinCandidate> services) {
         Map<String, List<PinCandidate>> byStack = services.stream()
                 .filter(service -> service.details().stack().isPresent())

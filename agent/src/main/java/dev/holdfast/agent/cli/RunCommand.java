@@ -60,7 +60,8 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
     }
 
     private boolean checkContainer(ParseResult parsed, boolean hasFile, Path stateDir) throws ConfigException {
-        // A pipe can be read only once.
+        // Load the configuration here only if it is a regular file. A pipe can be read only once, and the agent still
+        // needs it.
         Optional<SwarmConfig> swarm = hasFile && Files.isRegularFile(ConfigFileOptions.file(parsed))
                 ? Optional.of(ConfigFileOptions.loadForCheck(parsed).config().swarm())
                 : Optional.empty();

@@ -95,8 +95,8 @@ record StatusCommand(Output output) implements Subcommand {
     }
 
     /**
-     * Prints one host, like {@code /api/v1/status}, except with {@code --all}, or when {@code --check} without a host has
-     * to evaluate every host. Returns whether there is an error.
+     * Prints the status as JSON, and returns whether it contains an error. The output covers all hosts with
+     * {@code --all}, or with {@code --check} and no host. Otherwise it covers one host, like {@code /api/v1/status}.
      */
     private boolean printJson(ParseResult parsed) throws ControlException {
         if (parsed.hasMatchedOption("--all")
@@ -117,6 +117,7 @@ record StatusCommand(Output output) implements Subcommand {
         }
         boolean verbose = parsed.hasMatchedOption("--verbose");
         if (!verbose) {
+            // Prefer the text that the agent formats, which is faster. Its times are usable only in the same time zone.
             StatusText ready = new ControlClient(CommonOptions.runDir(parsed), CLUSTER_STATUS_TIMEOUT)
                     .send("status-text", StatusText.class);
             if (ready.zone().equals(ZoneId.systemDefault().getId())) {

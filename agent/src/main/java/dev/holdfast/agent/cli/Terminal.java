@@ -47,7 +47,7 @@ interface Terminal {
         return ask(question);
     }
 
-    /** Asks a question with the answer yes or no. Without a terminal, and at the end of the input, the answer is no. */
+    /** Asks a yes/no question. Without a terminal, or at the end of input, the answer is no. */
     default boolean confirm(String question, boolean defaultAnswer) {
         return ask(question + (defaultAnswer ? " [yes]: " : " [no]: "))
                 .filter(answer ->

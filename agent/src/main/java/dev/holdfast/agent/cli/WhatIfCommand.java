@@ -10,8 +10,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Implements {@code holdfast whatif}, which prints the agent's forecast of what would happen to the addresses,
- * the Swarm and its services if the given hosts or networks failed.
+ * Implements {@code holdfast whatif}, which prints the agent's prediction of what would happen to the VIPs, the Swarm
+ * and its services if the given hosts or networks failed.
  */
 record WhatIfCommand(Output output) implements Subcommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -1,6 +1,7 @@
 /**
- * The {@code holdfast} command line. {@code Cli} parses the arguments and runs one {@code Subcommand}; most
- * subcommands send a request to the running agent over its control socket and print the response.
+ * The {@code holdfast} command line. Start reading at {@code Cli}, which parses the arguments and runs one
+ * {@code Subcommand}. Most subcommands send a request to the running agent over its control socket and print the
+ * response; {@code ReloadCommand} is a short example.
  */
 @NullMarked
 package dev.holdfast.agent.cli;

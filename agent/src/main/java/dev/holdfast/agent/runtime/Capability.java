@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/** The Linux capabilities that the agent uses, under Docker's names; see capabilities(7). */
+/** The Linux capabilities that the agent uses, named as in Docker's {@code --cap-add}; see capabilities(7). */
 public enum Capability {
     NET_ADMIN(12),
     NET_RAW(13),
@@ -27,12 +27,12 @@ public enum Capability {
         return (set >>> bit & 1) == 1;
     }
 
-    /** Returns those without which the agent can't run, and that the bit set lacks. */
+    /** Returns the capabilities that the agent requires and that are missing from the bit set. */
     public static List<Capability> missingFrom(long set) {
         return Stream.of(NET_ADMIN, NET_RAW).filter(needed -> !needed.isIn(set)).toList();
     }
 
-    /** Returns this process's effective capabilities as a bit set, or empty if the kernel does not tell. */
+    /** Returns this process's effective capabilities as a bit set, or empty if they cannot be read. */
     public static OptionalLong ofThisProcess() {
         try (Stream<String> lines = Files.lines(Path.of("/proc/self/status"), StandardCharsets.ISO_8859_1)) {
             return lines.filter(line -> line.startsWith(EFFECTIVE))

@@ -46,7 +46,7 @@ public final class ConfigWatcher {
         }
     }
 
-    /** Returns where the first error was in the most recent load; empty if that load succeeded. */
+    /** Returns the location of the first error in the most recent load, or empty if that load succeeded. */
     public Optional<String> fault() {
         return fault;
     }

@@ -10,7 +10,7 @@ public final class DefaultPaths {
     /** The configuration of keepalived, which {@code holdfast init} offers to import. */
     public static final Path KEEPALIVED_CONF = Path.of("/etc/keepalived/keepalived.conf");
 
-    /** For the state that must survive a reboot. */
+    /** The directory for state that must survive a reboot. */
     public static final Path STATE_DIR = Path.of("/var/lib/holdfast");
 
     private DefaultPaths() {}

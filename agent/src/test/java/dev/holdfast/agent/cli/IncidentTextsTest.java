@@ -27,9 +27,11 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /**
- * Compares all that a user reads during everyday work and typical incidents with the files {@code golden/incident-*}:
- * the messages, the status, the history and the log. With {@code -Dpage.dump=FOLDER}, each status is also saved as the JSON
- * that the page gets.
+ * Simulates routine operations and typical incidents, and compares everything that a user would read with the files
+ * {@code golden/incident-*}: the notifications, the status, the history and the log.
+ *
+ * <p>The descriptions of the steps are part of those files. With {@code -Dpage.dump=DIRECTORY}, each status is also
+ * saved as the JSON that the status page receives.
  */
 class IncidentTextsTest {
     private final ScriptedCluster cluster = new ScriptedCluster();
@@ -597,7 +599,7 @@ class IncidentTextsTest {
     }
 
     private void status(Host host) {
-        // As on the control socket.
+        // Convert the report to JSON and back, as the control socket does.
         ClusterReport report = Reports.read(JsonCodec.toTree(host.status()), ClusterReport.class);
         int exitCode = report.problems().stream().anyMatch(Finding::isError) ? 1 : 0;
         cluster.write(
@@ -606,7 +608,10 @@ class IncidentTextsTest {
         pages.add(ReportCodec.writeForPage(report, host.events()).json());
     }
 
-    /** The urgent messages are named here too, so that an update of the files can't add or drop an alarm. */
+    /**
+     * Lets the cluster settle, and compares the transcript with the golden file. Each test also lists the titles of its
+     * critical alerts, so that regenerating the files cannot add or drop one unnoticed.
+     */
     private void finish(String name, String... urgentTitles) throws IOException {
         cluster.run(150);
         cluster.write(

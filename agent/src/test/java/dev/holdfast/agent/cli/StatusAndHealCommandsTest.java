@@ -49,12 +49,12 @@ class StatusAndHealCommandsTest {
             {"result": "success", "networkWorks": true, "detail": "Docker answered m1", "reason": "quorum-lost", "explanation": ""}""";
     private static final String OUTCOME_FAILED = """
             {"result": "failure", "detail": "Docker answered 500", "reason": "quorum-lost", "explanation": ""}""";
-    /** The healer's maintenance of the Swarm's managers: a rejoin is waiting for its grace period. */
+    /** The state of the reconciler's repair rules: a rejoin is waiting for its grace period to end. */
     private static final String MANAGERS = """
             {"rules": [
               {"name": "rejoin", "plan": "wait", "reason": "grace", "explanation": "two minutes",
                "waitingUntil": "2020-01-01T00:02:00Z"}]}""";
-    /** A Swarm without a leader, which the healer would force if its policy were not "observe". */
+    /** A Swarm without a leader, for which the agent would force a new cluster if its policy were not "observe". */
     private static final String SWARM = """
             {"enabled": true, "state": "NO_LEADER", "detail": "it says", "since": "2020-01-01T00:00:00Z", "master": true,
              "policy": "observe",

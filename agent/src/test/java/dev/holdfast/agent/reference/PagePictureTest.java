@@ -20,8 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the README's picture shows today's status page after a pulled cable. A golden file records the page and
- * the words that the picture was made from. {@code ./dev reference} takes a new picture when they have changed.
+ * Checks that the README's screenshot is up to date. It shows the status page after a network cable was unplugged.
+ *
+ * <p>A golden file records the checksum of the page and the texts from which the screenshot was taken. {@code ./dev
+ * reference} takes a new screenshot when either has changed.
  */
 class PagePictureTest {
     private static final Path PAGE = Path.of("src/main/resources/dev/holdfast/agent/api/http/status.html");
@@ -102,7 +104,7 @@ class PagePictureTest {
         Process chromium = command.start();
         try {
             assertThat(chromium.waitFor(2, TimeUnit.MINUTES) && Files.exists(shot))
-                    .as("Chromium takes a picture: %s", Files.readString(folder.resolve("log")))
+                    .as("Chromium takes a screenshot: %s", Files.readString(folder.resolve("log")))
                     .isTrue();
         } finally {
             chromium.destroy();

@@ -26,7 +26,7 @@ class RunbooksTest {
     private static final Pattern PART = Pattern.compile("(?m)^\\*\\*(Meaning|Impact|Diagnosis|Fix)\\.\\*\\* \\S");
 
     private static final Path RULES = Path.of("../deploy/prometheus/holdfast.rules.yml");
-    /** Captures the anchor of a rule's link, unless that is the code of whichever finding fires. */
+    /** Captures the anchor of a rule's runbook link. Links whose anchor is a template expression do not match. */
     private static final Pattern RULE_ANCHOR = Pattern.compile("/runbooks#([\\w-]+)");
 
     private record Entry(String code, String text) {}

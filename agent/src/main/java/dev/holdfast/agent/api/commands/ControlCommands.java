@@ -49,13 +49,13 @@ public final class ControlCommands {
     /** The result of {@code history}: the events of all hosts, oldest first, and the problems that are still open. */
     public record HistoryResponse(List<Event> events, List<Finding> problems) {}
 
-    /** The arguments of {@code address-allow} and {@code address-remove}: a virtual IP address for services. */
+    /** The arguments of {@code address-allow} and {@code address-remove}: a service VIP. */
     public record AddressRequest(String address) {}
 
     /** The arguments of {@code forget}. */
     public record ForgetRequest(String host) {}
 
-    /** The result of {@code reload}. If there are faults, the agent has kept its previous configuration. */
+    /** The result of {@code reload}. If there are errors ({@code faults}), the agent has kept its previous configuration. */
     public record ReloadResponse(List<String> faults, List<String> warnings) {
         static ReloadResponse of(ReloadResult result) {
             return new ReloadResponse(
@@ -155,8 +155,8 @@ public final class ControlCommands {
     }
 
     /**
-     * Forecasts the effects of losing the hosts, networks or witnesses in {@code lost}. The forecast sends requests
-     * to the agents' healers: directly on this host, and over the peer channel to the others.
+     * Predicts the effects of losing the hosts, networks or witnesses in {@code lost}. The prediction queries the
+     * reconciler of each agent: directly on this host, and over the peer channel on the others.
      */
     private static WhatIf whatIf(
             String lost, ClusterMonitor monitor, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)

@@ -20,10 +20,10 @@ public record DroppedHandler(SwarmSupervisor swarm) {
     /** The saved changes, in an order in which an operator can apply them again. */
     public record ListResponse(List<DroppedChange> changes) {}
 
-    /** The spec of one change, which may hold passwords; empty if it was not kept. */
+    /** The JSON spec of one change, which may contain passwords. It is empty if the spec was not saved. */
     public record SpecResponse(Optional<String> json) {}
 
-    /** The result of dismissing all changes: the hosts that did not respond, and so still report theirs. */
+    /** The result of dismissing all changes: the hosts that did not respond, and whose saved changes remain. */
     public record DismissResponse(List<String> unreachableHosts) {}
 
     Map<String, ControlServer.Handler> handlers() {

@@ -12,14 +12,14 @@ import dev.holdfast.swarm.loop.HealRequests;
 import java.util.List;
 import java.util.Optional;
 
-/** The agent's responses to {@code holdfast heal now}, with which an operator requests a force on this host. */
+/** The agent's responses to {@code holdfast heal now}, with which an operator requests a forced recovery. */
 public final class HealNow {
     private HealNow() {}
 
     /** Another Swarm manager, and whether it is reachable. */
     public record OtherManager(String name, ManagerProbes.Liveness liveness) {}
 
-    /** A condition that blocks automatic healing, but that the operator's request overrides. */
+    /** A safety check that blocks automatic recovery, but that the operator's request overrides. */
     public record OverriddenCondition(String reason, String text) {}
 
     /**
@@ -27,7 +27,7 @@ public final class HealNow {
      *
      * @param state the Swarm's state as the local Docker daemon reports it, once it has been polled
      * @param detail further information on that state
-     * @param advertise the address that the new cluster would advertise, if it would be forced
+     * @param advertise the advertise address of the new cluster; empty unless {@code wouldForce} is true
      * @param reason the label of the reason for the decision
      * @param explanation the same reason as a sentence
      */
@@ -68,8 +68,8 @@ public final class HealNow {
     /**
      * What the command did.
      *
-     * @param result the result of the force; {@link Result#CANCELLED} if Docker was never called
-     * @param networkWorks whether the force succeeded and the overlay network recovered
+     * @param result the result of the forced recovery; {@link Result#CANCELLED} if Docker was never called
+     * @param networkWorks whether the forced recovery succeeded and the overlay networks came up again
      * @param detail Docker's response, or the reason for the cancellation
      */
     public record Outcome(Result result, boolean networkWorks, String detail) {

@@ -30,7 +30,7 @@ public record PinHandler(SwarmSupervisor swarm) {
     /** The result of {@code pin-list}: all services, sorted by name. */
     public record ListResponse(List<PinCandidate> services) {}
 
-    /** The arguments of {@code pin}: a service as the user has seen and confirmed it. */
+    /** The arguments of {@code pin}: the service, and the status and constraint that the user has confirmed. */
     public record Request(String serviceId, PinCandidate.Status status, String constraint) {
         /** Returns the request for a service that {@linkplain PinCandidate#pin can be pinned}. */
         public static Request of(PinCandidate service) {
@@ -61,7 +61,7 @@ public record PinHandler(SwarmSupervisor swarm) {
                 .toList();
     }
 
-    /** Lists the services again first, because the service may have moved while the user was reading the question. */
+    /** Pins a service. It is looked up again first, because it may have moved while the user was at the prompt. */
     private ControlServer.Empty pin(Request request) throws ControlException {
         Reconciler reconciler = swarm.requireReconciler();
         PinCandidate service = list(reconciler).stream()
@@ -79,7 +79,8 @@ public record PinHandler(SwarmSupervisor swarm) {
                 "Swarm: pinned service {} with the constraint {} at the operator's request",
                 service.name(),
                 request.constraint());
-        // A status right after this command must not repeat the warning.
+        // Refresh the agent's view of the services, so that the status immediately stops reporting this one as
+        // unpinned.
         reconciler.query(new Query.ListServices());
         return new ControlServer.Empty();
     }

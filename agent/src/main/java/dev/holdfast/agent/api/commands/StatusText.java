@@ -8,9 +8,11 @@ import java.time.ZoneId;
 import java.util.List;
 
 /**
- * The text of {@code holdfast status}. The agent formats the usual one, because a cold JVM takes long to parse the reports.
+ * The output of {@code holdfast status}. For the default overview, the agent formats the text and the command only
+ * prints it, because a newly started JVM is slow to parse the full reports.
  *
- * @param zone the id of the time zone of the process that has formatted it
+ * @param zone the ID of the time zone in which the times were formatted; a command that runs in a different zone
+ *     formats the text itself
  */
 public record StatusText(List<String> lines, boolean hasError, String zone) {
     public static StatusText of(String text, List<Finding> problems) {

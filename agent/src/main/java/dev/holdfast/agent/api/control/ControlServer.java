@@ -82,7 +82,7 @@ public final class ControlServer implements AutoCloseable {
     }
 
     /**
-     * Opens the sockets in the locked run-dir, replacing any that a killed agent left.
+     * Opens the sockets in the locked run directory, replacing any that a killed agent has left behind.
      *
      * @param handlers the handlers by command name
      * @throws IOException with a message for the operator
@@ -198,8 +198,8 @@ public final class ControlServer implements AutoCloseable {
             if (alreadyReplying) {
                 return;
             }
-            // With reading stopped, a client that disconnects counts towards the connection limit until its command
-            // ends. So clients cannot start any number of threads by reconnecting.
+            // Because reading stops here, a disconnect goes unnoticed, and the client counts toward the connection
+            // limit until its command ends. This prevents clients from starting unlimited threads by reconnecting.
             client.config().setAutoRead(false);
             deadline.cancel();
             Thread.startVirtualThread(() -> {

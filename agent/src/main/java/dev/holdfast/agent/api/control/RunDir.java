@@ -59,14 +59,14 @@ public final class RunDir implements Closeable {
     }
 
     /**
-     * Opens a socket that only this user may connect to, replacing one that a killed agent left. Creates it in a
-     * private directory and then moves it, so other users never have access.
+     * Opens a socket that only this user may connect to, replacing one that a killed agent has left behind. The socket
+     * is created in a private directory and then moved into place, so that other users never have access to it.
      */
     public Listener listen(Path socket, Consumer<Channel> onClient) throws IOException {
         return listen(socket, onClient, "rw-------");
     }
 
-    /** As {@link #listen(Path, Consumer)}, for all users of this host. */
+    /** Like {@link #listen(Path, Consumer)}, but allows all users of this host to connect. */
     Listener listenPublic(Path socket, Consumer<Channel> onClient) throws IOException {
         return listen(socket, onClient, "rw-rw-rw-");
     }

@@ -86,7 +86,7 @@ public final class StateFile implements AutoCloseable {
         }
     }
 
-    /** Writes the file at once, and then after each change, until it is closed and no change is pending. */
+    /** Writes the file immediately and then after each change, until this is closed and no change is pending. */
     private void writeLoop() {
         writePendingChanges();
         while (!closed || changes.availablePermits() > 0) {

@@ -81,7 +81,8 @@ record AllowedHosts(Set<String> names) {
      * and the metrics need protection only from browsers.
      */
     boolean permits(String path, HttpHeaders headers) {
-        // A malicious script could pose as Prometheus. It can change these headers, but cannot remove them.
+        // A malicious web page could try to pose as Prometheus. Its script can change these headers, but cannot remove
+        // them.
         boolean browser = headers.contains("Accept-Language")
                 || headers.get("User-Agent", "").startsWith("Mozilla/");
         return path.equals("/healthz")

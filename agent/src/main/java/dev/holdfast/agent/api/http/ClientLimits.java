@@ -16,9 +16,9 @@ import java.util.SequencedMap;
 import java.util.function.Consumer;
 
 /**
- * Limits the connections and the response memory of all HTTP clients together. At a limit it evicts the
- * greediest or slowest client instead of refusing new ones, so a well-behaved client is never locked out. Except
- * for {@link #write}, its methods must be called on the event loop.
+ * Limits the total number of HTTP connections and the memory that their responses use. When a limit is reached, the
+ * greediest or slowest client is evicted instead of rejecting new ones, so that a well-behaved client is never locked
+ * out. Except for {@link #write}, all methods must be called on the event loop.
  */
 final class ClientLimits {
     private static final int IPV6_PREFIX_BYTES = 8;
@@ -65,7 +65,7 @@ final class ClientLimits {
         NetworkLoop.reset(busiestNetwork.getFirst());
     }
 
-    /** Writes a message, and counts its body towards the memory limit until it is sent. Any thread may call this. */
+    /** Writes a message, and counts its body toward the memory limit until it is sent. Any thread may call this. */
     ChannelFuture write(Channel client, Object message, byte[] body) {
         var sent = client.newPromise().addListener(_ -> unread.remove(client));
         client.eventLoop().execute(() -> {

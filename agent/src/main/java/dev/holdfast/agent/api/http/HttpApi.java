@@ -54,7 +54,7 @@ public final class HttpApi implements AutoCloseable {
     /**
      * Starts serving as soon as the address can be bound.
      *
-     * @param extraHostNames DNS names to answer under, besides this host's own
+     * @param extraHostNames the DNS names to accept in the Host header, in addition to this host's own names
      */
     public HttpApi(
             InetSocketAddress listenAddress, List<String> extraHostNames, Pages pages, ServerSentEvents streams) {
@@ -102,7 +102,7 @@ public final class HttpApi implements AutoCloseable {
         // Load the page now, so that the event loop never reads from disk.
         var _ = StatusPage.get();
         while (true) {
-            // DHCP may name the host after the agent has started.
+            // Reread the names each time, because DHCP may assign the host name after the agent has started.
             allowedHosts = AllowedHosts.ofThisHost(extraHostNames);
             if (server == null) {
                 tryStartServing();

@@ -7,14 +7,14 @@ import java.nio.file.Path;
 
 /** Checks whether this process can open a few more files before it reaches {@code ulimit -n}. */
 final class OpenFileLimit {
-    /** Enough for a script's pipes, a file in the run-dir and a VRRP socket at the same time. */
+    /** Enough for a script's pipes, a file in the run directory and a VRRP socket at the same time. */
     private static final int SPARE_DESCRIPTORS = 8;
 
     private static final Path DEV_NULL = Path.of("/dev/null");
 
     private OpenFileLimit() {}
 
-    /** Tests by opening files, because the limit can change while the process runs. */
+    /** Finds out by actually opening files, because the limit can change while the process runs. */
     static boolean hasSpareDescriptors() {
         try {
             openTogether(SPARE_DESCRIPTORS);

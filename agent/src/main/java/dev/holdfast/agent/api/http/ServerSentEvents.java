@@ -11,16 +11,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pushes the cluster's status to the status page as server-sent events (WHATWG HTML, section 9.2). It also keeps
- * the HTTP server's refusal counters.
+ * Pushes the cluster's status to the status page as server-sent events (WHATWG HTML, section 9.2). It also counts the
+ * clients that the HTTP server has rejected.
  *
- * <p>Each stream ends before the server's response timeout, and the browser then reconnects. Streams have no
- * limit besides {@link ClientLimits}, because a single client could exhaust a separate limit.
+ * <p>Each stream ends before the server's response timeout, and the browser then reconnects. The number of streams is
+ * limited only by {@link ClientLimits}, because a single client could use up a separate quota and lock out the others.
  */
 public final class ServerSentEvents {
     private static final Logger LOG = LoggerFactory.getLogger(ServerSentEvents.class);
 
-    /** Below {@link HttpExchange}'s limit of 30 s, with room for a last write. */
+    /** Shorter than {@link HttpExchange}'s response timeout of 30 s, to leave time for a final write. */
     static final Duration STREAM_LIFETIME = Duration.ofSeconds(25);
 
     /** The longest time between two events. After 1.5 s without one, the page treats the host as unreachable. */
@@ -42,7 +42,7 @@ public final class ServerSentEvents {
         this.feed = feed;
     }
 
-    /** Returns the number of refused clients by reason. Reasons that never occurred are omitted. */
+    /** Returns the number of rejected clients by reason. Reasons that never occurred are omitted. */
     public Map<HttpRefusal, Long> refusals() {
         synchronized (refusals) {
             return Map.copyOf(refusals);
@@ -80,7 +80,7 @@ public final class ServerSentEvents {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Counts a refused client. */
+    /** Counts a rejected client. */
     void recordRefusal(HttpRefusal reason) {
         LOG.debug("HTTP refuses a client: {}: {}", reason.label(), reason.text());
         synchronized (refusals) {
@@ -109,7 +109,7 @@ public final class ServerSentEvents {
          *
          * @param afterVersion the number of the last version that the caller has, or {@link #BEFORE_FIRST_VERSION}
          * @param timeout how long to wait
-         * @return empty if there was none in time
+         * @return the new version, or empty if none was published before the timeout
          */
         Optional<Version> next(long afterVersion, Duration timeout) throws InterruptedException;
     }

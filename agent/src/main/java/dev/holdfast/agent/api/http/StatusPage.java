@@ -12,7 +12,8 @@ import java.util.Base64;
 
 /**
  * The HTML status page and its Content Security Policy. The policy allows only the page's own style and script,
- * identified by hash, and only connections to this agent. So HTML injected through a name can't run code.
+ * identified by hash, and only connections to this agent. As a result, HTML that is injected through a host or service
+ * name cannot run code.
  *
  * @param contentSecurityPolicy the header's value
  * @param response the encoded page, shared by all clients

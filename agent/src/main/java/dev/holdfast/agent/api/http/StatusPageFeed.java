@@ -35,7 +35,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     /** False while the feed is idle. */
     private boolean polling;
 
-    /** The {@link System#nanoTime} after which the feed becomes idle. Each call of {@link #next} sets it anew. */
+    /** The {@link System#nanoTime} after which the feed becomes idle. Each call of {@link #next} resets it. */
     private long activeUntilNanos;
 
     private boolean closed;
@@ -46,7 +46,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
     /** The checksum of the latest version, without its timestamp. */
     private @Nullable String latestChecksum;
 
-    /** The report and the events that were last turned into JSON. */
+    /** The report and the events that were last serialized as JSON. */
     private List<?> latestContent = List.of();
 
     /** Never reset, so that version numbers keep increasing across idle periods. */
@@ -116,6 +116,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
         }
     }
 
+    /** Remembers the content, and returns whether it needs to be serialized because it is new. */
     private synchronized boolean takeIfNew(List<?> content) {
         boolean isNew = latest == null || !content.equals(latestContent);
         latestContent = content;

@@ -1,6 +1,6 @@
 /**
  * The agent's read-only HTTP server, built on Netty. It serves the status page, the JSON API, health checks and
- * Prometheus metrics. Start at {@code HttpApi}.
+ * Prometheus metrics. Start reading at {@code HttpApi}, which routes the requests.
  */
 @NullMarked
 package dev.holdfast.agent.api.http;

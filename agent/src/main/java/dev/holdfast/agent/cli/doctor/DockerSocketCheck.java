@@ -49,7 +49,7 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
             return;
         }
         if (!Files.exists(socket) && OwnContainer.exists()) {
-            // ContainerSetup names the missing mount.
+            // ContainerSetup already reports that the socket is not mounted into the container.
             return;
         }
         if (!Files.exists(socket) && !expectsDocker()) {
@@ -103,7 +103,7 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
         return List.of(policy.repairsAutomatically() ? finding : finding.asNote());
     }
 
-    /** Describes the traffic of encrypted overlay networks, if there are any. The firewall test cannot imitate it. */
+    /** Describes the traffic that encrypted overlay networks need, if any exist. The firewall test cannot send it. */
     Optional<String> describeEncryptedNetworks() {
         if (!config.swarm().enabled()
                 || !acceptsConnections(Path.of(config.swarm().dockerHost().getPath()))) {

@@ -132,7 +132,7 @@ public final class Doctor {
 
         checkConfigWarnings(loaded);
         if (cluster.isEmpty()) {
-            // A running agent has its capabilities, even if this user does not.
+            // Skip this check while an agent is running. It evidently has the capabilities, even if this user does not.
             checkCapabilities();
             ContainerSetup.inspect(config.swarm().dockerHost())
                     .ifPresent(container -> results.addCheck(

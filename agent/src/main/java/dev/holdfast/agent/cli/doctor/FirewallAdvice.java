@@ -146,8 +146,13 @@ final class FirewallAdvice {
     }
 
     /**
-     * Calls firewall-cmd once per rule, because it rejects different kinds of rules in one call. Each rule is added
-     * to both the runtime and the permanent configuration, because a reload would delete Docker's ingress rules.
+     * Returns a shell loop that calls firewall-cmd once per rule, because it rejects different kinds of rules in one
+     * call.
+     *
+     * <p>Each rule is added to both the runtime and the permanent configuration, so that firewalld need not be
+     * reloaded. A reload deletes Docker's iptables rules, and older Docker versions do not restore those of the ingress
+     * routing mesh, which leaves published ports unreachable. Moby commit a1f68bf5a6 fixed this with
+     * {@code restoreIngressPorts} in libnetwork, which is in Docker 29.0.0 but not in 28.5.2.
      */
     private static String firewalldCommand(List<RequiredTraffic> required, String peer) {
         String rules = join(required, traffic -> firewalldRule(traffic, peer), " ");

@@ -111,7 +111,7 @@ final class InterfaceCheck {
     static List<Finding> checkSideEffects(
             InstanceSpec spec, List<InterfaceInfo> interfaces, Set<IpAddress> virtualAddresses, ConfigFix fix) {
         if (spec.priority() == RouterSettings.OWNER_PRIORITY) {
-            // At priority 255, the VIPs are the host's permanent ones.
+            // Priority 255 means that the VIPs are the host's own permanent addresses.
             return List.of();
         }
         List<Finding> findings = new ArrayList<>();

@@ -75,7 +75,10 @@ record NetworkChecks(
                 .toList();
     }
 
-    /** Groups the multicast instances whose interface is up. Other routers' advertisements can be observed only there. */
+    /**
+     * Groups the instances by segment, keeping only those that use multicast on an interface that is up. The
+     * advertisements of other routers can be observed only there.
+     */
     private static Map<Segment, List<InstanceSpec>> groupMulticastInstances(
             List<InstanceSpec> specs, List<InterfaceInfo> interfaces) {
         Map<Segment, List<InstanceSpec>> segments = new LinkedHashMap<>();
@@ -101,7 +104,8 @@ record NetworkChecks(
     }
 
     private void checkNetworkd(InstanceSpec spec, InterfaceInfo nic) {
-        // networkd treats an address with a lifetime as a DHCP lease, and no safe setting preserves one.
+        // Check only VIPs without a lifetime. networkd treats an address with a lifetime as a DHCP lease, which the
+        // suggested KeepConfiguration=static would not preserve.
         if (!spec.vipLifetime().isZero()) {
             return;
         }

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 final class OtherRoutersCheck {
     private OtherRoutersCheck() {}
 
-    /** Reports routers that use the instance's id for other addresses, and more than one MASTER of the instance. */
+    /** Reports routers that use the instance's ID for other VIPs, and more than one MASTER of the instance. */
     static List<Finding> checkAdverts(InstanceSpec spec, Collection<ObservedAdvert> adverts, ConfigFix fix) {
         int id = spec.virtualRouterId();
         Set<IpAddress> ownAddresses =
@@ -35,7 +35,7 @@ final class OtherRoutersCheck {
             if (advert.virtualRouterId() != id || advert.source().family() != spec.family()) {
                 continue;
             }
-            // An empty address list matches any other, because cloud setups move the address with a hook instead.
+            // An empty address list matches any other, because cloud setups move the VIP with a hook instead.
             boolean sharesAddresses = ownAddresses.isEmpty()
                     || advert.addresses().isEmpty()
                     || advert.addresses().stream().anyMatch(ownAddresses::contains);
@@ -73,14 +73,14 @@ final class OtherRoutersCheck {
         return addresses.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
     }
 
-    /** Returns the first unused virtual router id after {@code taken}, wrapping around. */
+    /** Returns the first unused virtual router ID after {@code taken}, wrapping around. */
     private static int nextFreeId(Collection<ObservedAdvert> adverts, int taken) {
         Set<Integer> used =
                 adverts.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
         return RouterId.firstUnused(taken + 1, used).orElse(taken);
     }
 
-    /** Reports a stopped but enabled keepalived that will claim the same virtual router or address after a reboot. */
+    /** Reports a stopped but enabled keepalived that will claim the same virtual router or VIP after a reboot. */
     static List<Finding> checkEnabledKeepalived(InstanceSpec spec, List<InstanceSpec> keepalivedInstances) {
         List<IpAddress> ownAddresses =
                 spec.addresses().stream().map(VipAddress::address).toList();

@@ -1,6 +1,6 @@
 /**
- * The read-only checks behind {@code holdfast doctor}, which find problems in a host's setup and suggest a
- * command that fixes each. {@code Doctor} is the entry point.
+ * The read-only checks behind {@code holdfast doctor}, which find problems in a host's setup and suggest a command that
+ * fixes each. Start reading at {@code Doctor}, which runs them all.
  */
 @NullMarked
 package dev.holdfast.agent.cli.doctor;

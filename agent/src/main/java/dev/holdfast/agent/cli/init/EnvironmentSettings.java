@@ -26,23 +26,24 @@ import java.util.stream.Stream;
  * The settings that a container without a configuration file takes from its environment. As in Docker's official
  * images, {@code NAME_FILE} names a file with the value of {@code NAME}. An empty variable counts as missing.
  *
- * @param values the variables that are set; the address and the token always are
+ * @param values the variables that are set, which always include the VIP and the token
  */
 public record EnvironmentSettings(Map<Variable, String> values) {
     private static final String PREFIX = "HOLDFAST_";
     private static final String FILE_SUFFIX = "_FILE";
 
-    /** The variables of the image, the launcher and the log. */
+    /** The other valid {@code HOLDFAST_} variables, which the image, the launcher script or the logging setup read. */
     private static final Set<String> OTHERS =
             Set.of("HOLDFAST_CONTAINER", "HOLDFAST_JAVA_OPTS", "HOLDFAST_LOG", "HOLDFAST_OPEN_FILES");
 
     private static final int MAX_FILE_BYTES = 4096;
 
-    // The shortest random token has 29 pieces of four characters, nearly all different. A repeated word has few.
+    // A token counts as weak if it has too few distinct substrings of four characters. A token of the minimum length
+    // (32) has 29 such substrings. They are nearly all different if it is random, but not if it repeats a word.
     private static final int PIECE_LENGTH = 4;
     private static final int MIN_DISTINCT_PIECES = 20;
 
-    /** Each stands for the option of {@code init} or {@code join} with the same name. */
+    /** The supported variables. Each corresponds to the option of {@code init} or {@code join} with the same name. */
     public enum Variable {
         VIP,
         TOKEN,
@@ -62,7 +63,7 @@ public record EnvironmentSettings(Map<Variable, String> values) {
         }
     }
 
-    /** Returns the names of all variables, also those for files. */
+    /** Returns the names of all variables, including the variants that end in {@code _FILE}. */
     public static List<String> names() {
         return Stream.of(Variable.values())
                 .flatMap(variable -> Stream.of(variable.toString(), variable + FILE_SUFFIX))
@@ -72,7 +73,8 @@ public record EnvironmentSettings(Map<Variable, String> values) {
     /**
      * Reads the variables.
      *
-     * @throws IllegalArgumentException with a message for the user, which quotes no value
+     * @throws IllegalArgumentException with a message for the user, which never includes a value because it may be a
+     *     secret
      */
     public static EnvironmentSettings read(Map<String, String> environment) {
         new TreeSet<>(environment.keySet()).forEach(EnvironmentSettings::rejectIfMistyped);
@@ -104,7 +106,7 @@ public record EnvironmentSettings(Map<Variable, String> values) {
         boolean meantForUs =
                 Suggestions.closest(name.substring(0, split), List.of(PREFIX)).isPresent();
         if (meantForUs && !names().contains(name) && !OTHERS.contains(name)) {
-            // A forgotten "=" makes the value a part of the name.
+            // If the user forgot the "=", the name includes the value, which may be a secret. Print only its start.
             throw new IllegalArgumentException("unknown variable "
                     + name.replaceFirst("(?s)([^A-Za-z_]|(?<=.{32}).).*", "...")
                     + "; supported variables (each also with the suffix " + FILE_SUFFIX + "): "
@@ -113,7 +115,8 @@ public record EnvironmentSettings(Map<Variable, String> values) {
     }
 
     private static String readValue(Variable variable, Map<String, String> environment) {
-        // Compose removes the quotes in an env file, and docker run does not.
+        // Docker Compose strips the quotes around a value in an env file, but "docker run --env-file" keeps them as
+        // part of the value. Strip them here, so that the same file works with both.
         String value = environment.getOrDefault(variable.toString(), "").strip().replaceFirst("^([\"'])(.*)\\1$", "$2");
         String file = environment.getOrDefault(variable + FILE_SUFFIX, "");
         if (file.isEmpty()) {
@@ -138,7 +141,10 @@ public record EnvironmentSettings(Map<Variable, String> values) {
         return token.length() < ClusterSecret.MIN_LENGTH || pieces < MIN_DISTINCT_PIECES;
     }
 
-    /** Returns the parsed value, if there is one. A parser's {@link IllegalArgumentException} gains the variable's name. */
+    /**
+     * Returns the parsed value, if the variable is set. If the parser throws an {@link IllegalArgumentException}, the
+     * variable's name is added to its message.
+     */
     public <T> Optional<T> get(Variable variable, Function<String, T> parser) {
         try {
             return Optional.ofNullable(values.get(variable)).map(parser);

@@ -20,12 +20,12 @@ import java.util.stream.Collectors;
  *
  * @param addresses the requested VIP, followed by any others of the same virtual router
  * @param wireless whether the interface is a Wi-Fi adapter
- * @param virtualRouterId the VRRP router id, 1..255
+ * @param virtualRouterId the VRRP router ID, 1..255
  * @param settings the VRRP settings that must match on all hosts
  * @param priorities the VRRP priorities by host name, in output order; a single entry is this host's priority
  * @param peers the known addresses of all hosts
  * @param unicast whether advertisements are sent to the peers; if false, the peers appear only in a comment
- * @param gateway the default gateway, which healing probes to verify that this host is not isolated
+ * @param gateway the default gateway, which is the default witness
  */
 public record InitConfigFile(
         List<VipAddress> addresses,
@@ -37,7 +37,10 @@ public record InitConfigFile(
         List<IpAddress> peers,
         boolean unicast,
         Optional<InetAddress> gateway) {
-    /** The hop limit that VRRP prescribes. Advertisements with a lower one are dropped unless {@code min-ttl} allows them. */
+    /**
+     * The hop limit that VRRP prescribes. Advertisements with a lower one are rejected unless {@code min-ttl} allows
+     * them.
+     */
     private static final int VRRP_HOP_LIMIT = 255;
 
     public InitConfigFile {

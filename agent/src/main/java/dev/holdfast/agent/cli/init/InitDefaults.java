@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Parses the user's input to {@code holdfast init}, and derives the missing values (interface, prefix length,
- * router id, priorities) from a {@link HostSurvey} and the observed VRRP adverts. It performs no I/O.
+ * Parses the user's input to {@code holdfast init}, and derives the missing values (interface, prefix length, router
+ * ID, priorities) from a {@link HostSurvey} and the observed VRRP advertisements. It performs no I/O.
  */
 public final class InitDefaults {
     private static final int DEFAULT_VRID = 51;
@@ -57,7 +57,7 @@ public final class InitDefaults {
     }
 
     /**
-     * Parses a virtual address. A missing prefix length is taken from the host's own address in the same subnet.
+     * Parses a VIP. A missing prefix length is taken from the host's own address in the same subnet.
      *
      * @param text {@code ADDRESS} or {@code ADDRESS/PREFIX}
      * @throws IllegalArgumentException if the text is invalid, is a multicast address, or needs a prefix; the message
@@ -113,8 +113,8 @@ public final class InitDefaults {
     }
 
     /**
-     * Returns a priority below that of an existing MASTER. BACKUP routers send no adverts, so their priorities are
-     * unknown; subtracting the last digit of this host's address makes a collision less likely.
+     * Returns a priority below that of an existing MASTER. BACKUP routers send no advertisements, so their priorities
+     * are unknown. Subtracting the last digit of this host's address makes a collision less likely.
      */
     public static int priorityBelow(ObservedAdvert master, InterfaceInfo nic) {
         int lastDigit = nic.addresses().stream()
@@ -126,20 +126,21 @@ public final class InitDefaults {
         return Math.max(1, master.priority() - PRIORITY_STEP - lastDigit);
     }
 
-    /** Returns an ID that all hosts derive independently: the last byte of the VIP. */
+    /** Returns a virtual router ID that all hosts can derive independently: the last byte of the VIP. */
     public static int routerIdOf(IpAddress vip) {
         return Math.max(1, (int) (vip.low() & 0xff));
     }
 
     /**
-     * Returns a priority that is unique without any coordination. Any 253 consecutive addresses get different ones, and
-     * neighbors are a full step apart, so that their timers do not expire together.
+     * Derives a priority from this host's IP address, so that hosts get distinct priorities without coordination. Any
+     * 253 consecutive addresses map to different priorities. Adjacent addresses are at least {@link #PRIORITY_STEP}
+     * apart, so that the failover timers of their hosts do not expire at the same moment.
      */
     public static int priorityOf(IpAddress own) {
         return MAX_PRIORITY - Math.floorMod(own.low(), MAX_PRIORITY - 1) * PRIORITY_STEP % (MAX_PRIORITY - 1);
     }
 
-    /** Returns the first virtual router id from 51 on, wrapping around, that none of the adverts uses. */
+    /** Returns the first virtual router ID from 51 on, wrapping around, that none of the advertisements uses. */
     public static int findUnusedRouterId(Collection<ObservedAdvert> adverts) {
         Set<Integer> used =
                 adverts.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
@@ -184,7 +185,7 @@ public final class InitDefaults {
         return priorities;
     }
 
-    /** Throws an {@link IllegalArgumentException} for the user unless the text is a number of 1..254. */
+    /** Parses a priority from 1 to 254, or throws an {@link IllegalArgumentException} with a message for the user. */
     public static int parsePriority(String text) {
         int priority = text.matches("\\d{1,3}") ? Integer.parseInt(text) : 0;
         if (priority < 1 || priority > MAX_PRIORITY) {

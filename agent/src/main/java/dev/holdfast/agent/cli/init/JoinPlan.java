@@ -92,7 +92,7 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
     }
 
     /**
-     * Prefers the interface in the virtual address's subnet, then the interface with the same name as on the member,
+     * Prefers the interface in the VIP's subnet, then the interface with the same name as on the member,
      * and then this host's default interface.
      */
     private String chooseInterface(InstanceSpec spec) {

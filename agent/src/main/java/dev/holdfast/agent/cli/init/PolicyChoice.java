@@ -19,7 +19,10 @@ public record PolicyChoice(HealMode policy) {
             To name one, run: sudo holdfast set witnesses ADDRESS
             """;
 
-    /** Adds the policy to the draft. The default is left out, so that it never competes with another host's choice. */
+    /**
+     * Adds the policy to the draft. The default is omitted, because the first initial policy that a host publishes
+     * becomes the cluster's, and a mere default must not win over another host's explicit choice.
+     */
     public void writeTo(ConfigDraft draft) {
         if (policy == HealMode.GUARDED) {
             draft.remove(KEY);

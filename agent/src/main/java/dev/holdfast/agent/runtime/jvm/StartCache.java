@@ -15,7 +15,7 @@ public final class StartCache {
     /**
      * Returns a warning if the cache exists but the JVM does not use it.
      *
-     * @param lib the folder of the jars
+     * @param lib the directory that contains the JARs
      * @param vmInfo the system property {@code java.vm.info}, which contains "sharing" if the cache is in use
      */
     public static Optional<String> warningIfUnused(Path lib, String vmInfo) {

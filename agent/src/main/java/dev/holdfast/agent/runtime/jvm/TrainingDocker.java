@@ -17,8 +17,11 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 
 /**
- * Stands in for Docker while {@code write-start-cache} trains the start cache, so that the cache has the code that reads
- * a Swarm. The machine that builds or installs Holdfast may have none. The agent never runs this class.
+ * A fake Docker daemon for the training run in which the script {@code write-start-cache} creates the AOT cache.
+ *
+ * <p>The cache covers only the code that runs during training, so the agent needs a Swarm to read, but the machine that
+ * builds or installs Holdfast may not have one. This class runs as a separate process, and a normal agent never loads
+ * it.
  */
 public final class TrainingDocker {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -26,9 +29,10 @@ public final class TrainingDocker {
     private TrainingDocker() {}
 
     /**
-     * Answers until it is killed.
+     * Serves requests until the process is killed.
      *
-     * @param arguments the path of the socket, and a JSON file with the answer for each path; any other path gets an empty list
+     * @param arguments the path of the socket, and a JSON file that maps each request path to its response; any other
+     *     path returns an empty list
      */
     public static void main(String[] arguments) throws IOException {
         Map<?, ?> answers = JSON.readValue(new File(arguments[1]), Map.class);
@@ -38,7 +42,7 @@ public final class TrainingDocker {
                 try (SocketChannel client = server.accept()) {
                     answer(client, answers);
                 } catch (IOException | UncheckedIOException | NoSuchElementException e) {
-                    // On a slow host, the agent may have given up on this request.
+                    // On a slow host, the agent may have timed out and closed the connection.
                 }
             }
         }

@@ -1,4 +1,7 @@
-/** A check that the agent's JVM uses its AOT cache, which makes it start faster. */
+/**
+ * Support for the ahead-of-time (AOT) cache, which makes the JVM start faster. {@code StartCache} detects a cache that
+ * the JVM ignores, and {@code TrainingDocker} helps to create the cache.
+ */
 @NullMarked
 package dev.holdfast.agent.runtime.jvm;
 

@@ -56,9 +56,11 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     }
 
     /**
-     * Sets the agent's log up, unless nothing has changed. A faulty {@code logback.xml} is logged and not used.
+     * Configures the agent's logging, unless nothing has changed since the last call. An invalid {@code logback.xml} is
+     * logged and ignored.
      *
-     * @param configFile {@code logback.xml} is looked for beside it, unless {@code -Dlogback.configurationFile} names another
+     * @param configFile the agent's configuration file; {@code logback.xml} is expected in the same directory, unless
+     *     {@code -Dlogback.configurationFile} names another file
      */
     public static synchronized void apply(LogFormat format, Path configFile) {
         String explicitFile = System.getProperty("logback.configurationFile");
@@ -131,7 +133,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         }));
     }
 
-    /** Below WARN, the Docker client logs its HTTP traffic, which includes Swarm join tokens. */
+    /** Limits the Docker client to WARN. At lower levels it logs its HTTP traffic, including Swarm join tokens. */
     private static void muteDockerClient(LoggerContext context) {
         List<String> packages = List.of("org.apache.hc", "com.github.dockerjava");
         // Create the packages' loggers now, so that loggers created later inherit their level.
@@ -190,8 +192,9 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     }
 
     /**
-     * Returns whether stderr is connected to systemd's journal. The variable {@code JOURNAL_STREAM} holds the device and
-     * inode of the journal's stream. They must be compared, because processes with another stderr inherit the variable.
+     * Returns whether stderr is connected to systemd's journal. The variable {@code JOURNAL_STREAM} holds the device
+     * and inode of the journal's stream. Its presence alone is not enough, because a process whose stderr was
+     * redirected still inherits it.
      */
     public static boolean isStderrJournal(Map<String, String> environment) {
         String journalId = environment.get("JOURNAL_STREAM");

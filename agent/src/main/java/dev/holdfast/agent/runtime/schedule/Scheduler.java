@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs periodic tasks. A task that throws is logged, reported by {@link #failingTasks}, and run again. Each task has its own
- * virtual thread, so one that blocks delays no other.
+ * Runs periodic tasks. A task that throws is logged, reported by {@link #failingTasks}, and run again. Each task has
+ * its own virtual thread, so a task that blocks does not delay the others.
  */
 public final class Scheduler implements AutoCloseable {
     /** The pause of a task that needs to run only after {@link Job#wake}. Such a task still runs once a day. */
@@ -28,7 +28,7 @@ public final class Scheduler implements AutoCloseable {
         void run() throws InterruptedException;
     }
 
-    /** Schedules a task. The pause is read anew before each run, including the first. */
+    /** Schedules a task to run repeatedly. The supplier is asked for the pause before each run, including the first. */
     public Job every(String name, Supplier<Duration> pause, Task task) {
         Job job = new Job(name, pause, task);
         jobs.add(job);
@@ -44,7 +44,7 @@ public final class Scheduler implements AutoCloseable {
                 .toList();
     }
 
-    /** Interrupts the tasks and waits for them, so that none writes after the agent has unlocked its folders. */
+    /** Interrupts the tasks and waits for them, so that none writes after the agent has unlocked its directories. */
     @Override
     public void close() {
         jobs.forEach(Job::cancel);

@@ -1,4 +1,4 @@
-/** A small scheduler for the agent's periodic background tasks, which retries and reports tasks that fail. */
+/** Contains {@code Scheduler}, which runs the agent's periodic background tasks, and retries those that fail. */
 @NullMarked
 package dev.holdfast.agent.runtime.schedule;
 

@@ -21,7 +21,7 @@ record Pipe(int readFd, int writeFd) implements AutoCloseable {
 
     private static final int WRITABLE_BY_ALL = 0622;
 
-    /** Creates a pipe, or returns empty if the kernel refuses, for example for lack of file descriptors. */
+    /** Creates a pipe, or returns empty if that fails, for example because no file descriptors are left. */
     static Optional<Pipe> open() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment fds = arena.allocate(JAVA_INT, 2);
@@ -29,7 +29,7 @@ record Pipe(int readFd, int writeFd) implements AutoCloseable {
                 return Optional.empty();
             }
             Pipe pipe = new Pipe(fds.getAtIndex(JAVA_INT, 0), fds.getAtIndex(JAVA_INT, 1));
-            // A script that runs as another user reopens the pipe when it writes to /dev/stderr.
+            // Writing to /dev/stderr reopens the pipe, so a script that runs as another user needs write permission.
             Libc.fchmod(pipe.writeFd(), WRITABLE_BY_ALL);
             return Optional.of(pipe);
         }

@@ -55,7 +55,7 @@ public sealed interface ScriptResult {
     }
 
     /**
-     * The script was refused, because it runs {@code docker swarm init --force-new-cluster}, or because it would run
+     * The script was not run, because it runs {@code docker swarm init --force-new-cluster}, or because it would run
      * as root although another user can modify it.
      *
      * @param reason the complete message for the user

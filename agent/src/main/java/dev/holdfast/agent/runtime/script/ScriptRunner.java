@@ -60,7 +60,10 @@ public final class ScriptRunner {
     /** How long to wait for stderr after a script exits. The full wait happens only if a child keeps stderr open. */
     private static final Duration STDERR_WAIT = Duration.ofMillis(100);
 
-    /** The first preparation loads classes, which must not count as a hang under a very short timeout. */
+    /**
+     * The minimum timeout for {@link #prepare}. Its first call loads classes, which would otherwise look like a hang if
+     * the script's timeout is very short.
+     */
     private static final Duration MIN_PREPARATION_TIMEOUT = Duration.ofSeconds(2);
 
     private static final long INIT_PID = 1;

@@ -30,10 +30,13 @@ final class StderrTail implements AutoCloseable {
 
     private static final int TAIL_BYTES = 2048;
 
-    /** Bounds the wait for unread output, because a child of the script may write without end. */
+    /** Bounds the wait for unread output, because a child of the script may write forever. */
     private static final int MAX_WAITS = 10;
 
-    /** Limits the readers. Each uses a thread and a descriptor for as long as a service started by the script runs. */
+    /**
+     * Limits the number of reader threads. Each one, with its descriptor, lasts as long as any daemon that the script
+     * has started.
+     */
     private static final Semaphore READER_SLOTS = new Semaphore(64);
 
     private static final Pattern ANSI_ESCAPES = Pattern.compile("\u001b\\[[0-9;?]*[ -/]*[@-~]");

@@ -1,6 +1,6 @@
 /**
- * Runs the check scripts and hooks of the configuration as child processes: without a shell, with a timeout, and
- * optionally as another user.
+ * Runs the user's check scripts and hooks as child processes: without a shell, with a timeout, and optionally as
+ * another user. Start reading at {@code ScriptRunner}.
  */
 @NullMarked
 package dev.holdfast.agent.runtime.script;

@@ -14,10 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports the agent's state to systemd or another supervisor that supports sd_notify(3). The container's
- * entrypoint is a shell script that cannot receive datagrams, so it gets the same messages as lines in the pipe that
- * {@code NOTIFY_PIPE} names. Without that or {@code NOTIFY_SOCKET}, nothing is sent. A failure to send only logs a
- * warning.
+ * Reports the agent's state to systemd or another supervisor that supports sd_notify(3).
+ *
+ * <p>The container's entrypoint is a shell script that cannot receive datagrams, so it gets the same messages as lines
+ * in the pipe that {@code NOTIFY_PIPE} names. If neither that variable nor {@code NOTIFY_SOCKET} is set, nothing is
+ * sent. A failure to send only logs a warning.
  */
 public final class SystemdNotifier {
     private static final Logger LOG = LoggerFactory.getLogger(SystemdNotifier.class);
@@ -46,7 +47,7 @@ public final class SystemdNotifier {
     /**
      * Finds the service manager, if any, in the environment.
      *
-     * @param pid this process's id; the watchdog may be meant for another process
+     * @param pid this process's ID; the watchdog is ignored if {@code WATCHDOG_PID} names a different process
      */
     public static SystemdNotifier of(Map<String, String> environment, long pid) {
         Optional<Channel> channel = findChannel(environment);
@@ -97,7 +98,8 @@ public final class SystemdNotifier {
 
     /** Reports that a reload has begun. {@link #notifyReady} reports its end. */
     public void notifyReloading() {
-        // The JDK's clock is CLOCK_MONOTONIC, as it must be here (Type=notify-reload, systemd.service(5)).
+        // systemd expects CLOCK_MONOTONIC here (see Type=notify-reload in systemd.service(5)), which is the clock that
+        // System.nanoTime() reads.
         send("RELOADING=1\nMONOTONIC_USEC=" + System.nanoTime() / 1_000);
     }
 

@@ -40,7 +40,7 @@ public final class SystemdWatchdog implements AutoCloseable {
     }
 
     /**
-     * Starts the heartbeat if there is a service manager.
+     * Starts the watchdog's thread if there is a service manager.
      *
      * @param healthy checks whether the VRRP event loop responds; may block
      * @param status supplies the line that {@code systemctl status} shows
@@ -61,7 +61,7 @@ public final class SystemdWatchdog implements AutoCloseable {
 
     /**
      * Reports shutdown and stops checking the event loop. Shutdown has its own time limit, and the watchdog must not
-     * interrupt a hand-over.
+     * interrupt a handover.
      */
     public void onStopping() {
         notifier.notifyStopping();

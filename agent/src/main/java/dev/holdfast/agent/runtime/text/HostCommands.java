@@ -6,16 +6,22 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Adapts the commands in a text for users to this host. All texts name the commands of the package. A host that runs
- * the container has neither the program {@code holdfast} nor its systemd unit, and reaches both through Docker.
+ * Rewrites the commands in user-facing text so that they work on this host.
+ *
+ * <p>All messages are written for the package installation, and suggest commands such as {@code sudo holdfast status}
+ * or {@code sudo systemctl restart holdfast}. A host that runs Holdfast as a container has neither that program nor the
+ * systemd unit, so this class replaces each command with its {@code docker} equivalent.
  */
 public final class HostCommands {
-    /** The image sets this variable, and the shipped Compose file changes its value. */
+    /** Present only in a container. The image sets the variable, and our Compose file changes it to "compose". */
     private static final Optional<String> CONTAINER = Optional.ofNullable(System.getenv("HOLDFAST_CONTAINER"));
 
     private static final String CONFIG_MOUNT = "-v /etc/holdfast:/etc/holdfast";
 
-    /** Matches the program's name, except in a path, in an adapted command, and as the prefix of an error message. */
+    /**
+     * Matches the word "holdfast" as a command. It does not match in a path, in a command that has already been
+     * rewritten, or as the prefix of an error message.
+     */
     private static final String PROGRAM = "(?<![-/.]|holdfast |--rm )(?!^holdfast[a-z ]*: )holdfast";
 
     private static final List<Map.Entry<Pattern, String>> COMPOSE_FORMS =
@@ -26,6 +32,10 @@ public final class HostCommands {
 
     private HostCommands() {}
 
+    /**
+     * Returns pairs of a pattern and its replacement. The parameters are the {@code docker} arguments that start the
+     * agent, disable it, and run a command in a temporary container.
+     */
     private static List<Map.Entry<Pattern, String>> forms(String start, String disable, String runOnce) {
         return List.of(
                 form("systemctl (?:start|enable|enable --now) holdfast", start),
@@ -33,7 +43,7 @@ public final class HostCommands {
                 form("systemctl (stop|restart) holdfast", "$1 holdfast"),
                 form("journalctl -u holdfast \\|", "logs holdfast 2>&1 |"),
                 form("journalctl -u holdfast", "logs holdfast"),
-                // These are needed while the agent's container can't run.
+                // These commands are needed before the agent can start, so they run in a temporary container.
                 form(PROGRAM + " (init|join|import|check)\\b", runOnce + " holdfast $1"),
                 form(
                         PROGRAM
@@ -42,19 +52,23 @@ public final class HostCommands {
                         "exec -it holdfast holdfast $1"));
     }
 
-    /** Returns whether this is a container that the shipped Compose file did not start. */
+    /** Returns whether this is a container that was started without our Compose file, as with {@code docker run}. */
     public static boolean isStartedByHand() {
         return CONTAINER.filter(value -> !value.equals("compose")).isPresent();
     }
 
-    /** Returns the README's command that starts the agent, with its settings in a file or in the environment. */
+    /**
+     * Returns the {@code docker run} command that starts the agent, as in the README.
+     *
+     * @param hasFile true to mount a configuration file, false to configure the agent with environment variables
+     */
     public static String dockerRun(boolean hasFile) {
         return "sudo docker run -d --name holdfast --privileged --network host --pid host --restart always"
                 + " -v /var/run/docker.sock:/var/run/docker.sock -v /var/lib/holdfast:/var/lib/holdfast "
                 + (hasFile ? CONFIG_MOUNT : "--env-file holdfast.env") + " holdfast";
     }
 
-    /** Returns the text with commands that exist on this host. */
+    /** Returns the text with its commands rewritten for the container, or unchanged outside of a container. */
     public static String adapt(String text) {
         return CONTAINER.isPresent() ? forContainer(text, !isStartedByHand()) : text;
     }

@@ -159,7 +159,10 @@ public final class JsonCodec {
                 });
     }
 
-    /** The JSON form of a {@link Finding}, as documented for users. {@code folded} has the keys of the minor effects. */
+    /**
+     * The JSON form of a {@link Finding}, as documented for users. {@code folded} lists the keys of those effects that
+     * are collapsed by default, because they add nothing to their root cause.
+     */
     record Problem(
             String code,
             String severity,

@@ -26,12 +26,12 @@ public final class TextFormat {
 
     private TextFormat() {}
 
-    /** Formats each finding with its remedy, followed by all its effects, indented. */
+    /** Formats each finding with its recommended action, followed by the findings that it has caused, indented. */
     public static String findings(List<Finding> findings) {
         return format(findings, (_, _) -> true);
     }
 
-    /** Like {@link #findings}, but only counts the effects that add nothing to their cause. */
+    /** Like {@link #findings}, but collapses the effects that add nothing to their root cause into a count. */
     public static String foldedFindings(List<Finding> findings) {
         return format(findings, Finding::leavesVisible);
     }
@@ -54,7 +54,7 @@ public final class TextFormat {
         return text.toString();
     }
 
-    /** Leaves out a detail or a remedy that was printed already. */
+    /** Formats one finding, omitting a detail or recommended action that is already in {@code printed}. */
     private static String formatFinding(Finding finding, Set<List<String>> printed) {
         String source = finding.remote() ? ", reported by " + finding.host().orElseThrow() : "";
         String body = Stream.of(finding.detail().stream().toList(), finding.remedy())

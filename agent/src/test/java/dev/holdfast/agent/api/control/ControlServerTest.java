@@ -187,7 +187,7 @@ class ControlServerTest {
 
     /**
      * The path must be checked early. The sockets open after VRRP has started, so an agent that failed only then
-     * would briefly take the virtual address on every restart.
+     * would briefly claim the VIP on every restart.
      */
     @Test
     void rejectsRunDirTooLongForSocketPath() throws IOException {

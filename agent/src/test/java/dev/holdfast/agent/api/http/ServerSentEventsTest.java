@@ -122,7 +122,7 @@ class ServerSentEventsTest {
         awaitLine(lines(openStream()), "data: {}");
     }
 
-    /** Takes as long as the server's limit, 30 s. */
+    /** Takes 30 s, which is the server's response timeout. */
     @Test
     @Tag("soak")
     void disconnectsAndCountsClientThatDoesNotRead() throws Exception {
@@ -133,7 +133,7 @@ class ServerSentEventsTest {
                 .until(() -> streams.refusals().getOrDefault(HttpRefusal.SLOW_READER, 0L) == 1);
     }
 
-    /** Takes as long as a stream lives, 25 s. */
+    /** Takes 25 s, which is the lifetime of a stream. */
     @Test
     @Tag("soak")
     void endsStreamCleanlyAfterItsLifetime() throws Exception {
@@ -146,7 +146,7 @@ class ServerSentEventsTest {
                 break;
             }
         }
-        assertThat(last).as("the end of a chunked answer").isEqualTo("0");
+        assertThat(last).as("the last chunk of the response").isEqualTo("0");
         assertThat(streams.refusals()).isEmpty();
     }
 

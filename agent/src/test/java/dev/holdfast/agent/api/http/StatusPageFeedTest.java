@@ -29,9 +29,9 @@ class StatusPageFeedTest {
     private final Scheduler scheduler = new Scheduler();
     private final StatusPageFeed feed = new StatusPageFeed(source::poll, List::of, scheduler);
 
-    /** Simulates this host, "a", and one peer, "b".  */
+    /** Simulates this host, "a", and one peer, "b". */
     private static final class FakeSource {
-        /** A counter that differs in every report, like the advert counters of a real agent. */
+        /** A counter that differs in every report, like the advertisement counters of a real agent. */
         private final AtomicInteger adverts = new AtomicInteger();
 
         private final AtomicInteger peerPolls = new AtomicInteger();

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the individual checks of {@link Doctor} with made-up interfaces, adverts and system settings. In the
+ * Tests the individual checks of {@link Doctor} with made-up interfaces, advertisements and system settings. In the
  * tables, the last column is the expected result, usually the labels of the findings.
  */
 class DoctorChecksTest {
@@ -30,7 +30,7 @@ class DoctorChecksTest {
     /** The priority of other routers. */
     private static final int PRIORITY = 90;
 
-    /** An instance with the address 10.0.0.70/24 on eth0 and the virtual router id 51. */
+    /** An instance with the VIP 10.0.0.70/24 on eth0 and the virtual router ID 51. */
     private static final InstanceSpec SPEC = Fixtures.spec("VI_1", ROUTER_ID, 100);
 
     private static final ConfigFix CONFIG_FIX =
@@ -51,7 +51,7 @@ class DoctorChecksTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # interface, up, carrier, its addresses (10.0.0.70 is the virtual one), finding
+            # interface, up, carrier, its addresses (10.0.0.70 is the VIP), finding
             eth1, true,  true,  10.0.0.60/24,              interface-missing
             eth0, false, false, 10.0.0.60/24,              interface-down
             eth0, true,  false, 10.0.0.60/24,              no-carrier
@@ -104,7 +104,7 @@ class DoctorChecksTest {
         assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(otherIdAndAddress), CONFIG_FIX))
                 .isEmpty();
 
-        // A foreign router uses the ids 51 and 52, so the next free id is 53.
+        // A foreign router uses the IDs 51 and 52, so the next free ID is 53.
         List<Finding> findings = OtherRoutersCheck.checkAdverts(
                 SPEC,
                 List.of(

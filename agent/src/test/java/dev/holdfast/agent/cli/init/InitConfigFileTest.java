@@ -256,7 +256,7 @@ class InitConfigFileTest {
         assertThat(spec.priority()).isEqualTo(89);
     }
 
-    /** keepalived sends IPv6 unicast adverts with a hop limit of 64 instead of 255. */
+    /** keepalived sends IPv6 unicast advertisements with a hop limit of 64 instead of 255. */
     @Test
     void acceptsHopLimitOfExistingMaster() throws Exception {
         ObservedAdvert.Settings settings = new ObservedAdvert.Settings(

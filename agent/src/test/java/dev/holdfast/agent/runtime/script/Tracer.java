@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * A helper program with which {@link ScriptRunnerTest} simulates a process that cannot be killed. It reads a
- * process id from stdin and attaches to that process with ptrace(2). If the process is then killed, its parent
+ * process ID from stdin and attaches to that process with ptrace(2). If the process is then killed, its parent
  * cannot reap it until this program exits, which it does when stdin closes.
  */
 final class Tracer {

@@ -47,7 +47,7 @@ final class NotifySocket implements AutoCloseable {
         try (BufferedReader lines = process.inputReader()) {
             lines.lines().forEach(datagrams::add);
         } catch (IOException | UncheckedIOException e) {
-            // The receiver was ended.
+            // The receiver process was stopped.
         }
     }
 

@@ -11,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests how {@link HostCommands} rewrites the commands in a message for a host that runs the container. */
 class HostCommandsTest {
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
@@ -42,7 +43,7 @@ class HostCommandsTest {
         assertThat(HostCommands.forContainer(text, /* compose= */ true)).isEqualTo(text);
     }
 
-    /** The commands that are left out are never suggested. */
+    /** Covers all commands except run, completion, help and version, which no message suggests. */
     @Test
     void coversDocumentedCommands() throws IOException {
         assertThat(Pattern.compile("(?m)^## ((?!run|completion|help|version)[a-z]+)")
