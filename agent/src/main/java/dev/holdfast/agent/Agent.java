@@ -165,7 +165,7 @@ public final class Agent {
 
     private final Maintenance maintenance;
     /** Passes the reconciler's latest view of the Swarm to the trackers, which derive VRRP priorities from it. */
-    private final LatestSwarmSnapshot swarmPolls =
+    private final LatestSwarmSnapshot swarmSnapshots =
             new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::shouldNotPreempt);
 
     private final StatusService statusService;
@@ -206,7 +206,7 @@ public final class Agent {
         this.stateDir = stateDir;
         // The components depend on each other in cycles. Lambdas and method references break the cycles, because they
         // read a field only when called. For the same reason, "() -> this.config" follows reloads.
-        this.firewallProbes = new FirewallProbes(() -> this.config, swarmPolls::latest, this::overlayPort);
+        this.firewallProbes = new FirewallProbes(() -> this.config, swarmSnapshots::latest, this::overlayPort);
         this.history = new HistoryRecorder(stateDir, () -> this.config.node(), this::otherAgents, scheduler);
         this.alerts = new Alerts(history, scheduler);
         this.statusService = new StatusService(this::status, () -> this.config, this::otherAgents, this::members);
@@ -215,7 +215,7 @@ public final class Agent {
         this.eventStreams = new ServerSentEvents(statusFeed);
         this.pages = new HttpPages(
                 statusService, monitor, statusFeed, timers, () -> this.config, this::isAlive, () -> running);
-        this.trackers = new Trackers(this::onPriorityChanged, swarmPolls, timers::recordCheck);
+        this.trackers = new Trackers(this::onPriorityChanged, swarmSnapshots, timers::recordCheck);
         this.transitions = new VrrpEventDispatcher(
                 history::recordMove, mastership, trackers, this::onTransition, hooks::onRivalGone);
         this.priorityChanges = new PriorityLog(transitions::state, notifyFifo::publish);
@@ -224,7 +224,7 @@ public final class Agent {
         this.swarm = new SwarmSupervisor(
                 stateDir,
                 mastership,
-                new HealEventForwarder(swarmPolls, this::onAddressesAssessed, this::onActionEnded),
+                new HealEventForwarder(swarmSnapshots, this::onAddressesAssessed, this::onActionEnded),
                 timers::recordDockerRequest,
                 this::otherAgents,
                 this::competingMasters,
@@ -565,7 +565,7 @@ public final class Agent {
     }
 
     /** Makes a {@link #stop} that is in progress release the VIPs immediately, even if no host takes over. */
-    public void skipHandOver() {
+    public void skipHandover() {
         LOG.info("Stopping without waiting for another host to take over");
         CompletableFuture<Void> _ = engine.stop();
     }

@@ -2,7 +2,7 @@ package dev.holdfast.agent;
 
 import dev.holdfast.agent.runtime.ConfigSupplier;
 import dev.holdfast.agent.runtime.StartupException;
-import dev.holdfast.agent.runtime.jvm.StartCache;
+import dev.holdfast.agent.runtime.jvm.AotCache;
 import dev.holdfast.agent.runtime.systemd.SystemdNotifier;
 import dev.holdfast.agent.runtime.systemd.SystemdStatusLine;
 import dev.holdfast.agent.runtime.systemd.SystemdWatchdog;
@@ -50,7 +50,7 @@ final class AgentSignalLoop {
         onSignal("HUP", () -> requests.add(SignalRequest.RELOAD));
         Agent agent = Agent.start(source, runDir, stateDir);
         Path libDirectory = Path.of(System.getProperty("java.library.path", ""));
-        StartCache.warningIfUnused(libDirectory, System.getProperty("java.vm.info", ""))
+        AotCache.warningIfUnused(libDirectory, System.getProperty("java.vm.info", ""))
                 .ifPresent(LOG::warn);
         SystemdNotifier systemd =
                 SystemdNotifier.of(System.getenv(), ProcessHandle.current().pid());
@@ -88,7 +88,7 @@ final class AgentSignalLoop {
         try {
             for (long remaining = STOP_TIMEOUT.toNanos(); remaining > 0; remaining = deadline - System.nanoTime()) {
                 if (requests.poll(remaining, TimeUnit.NANOSECONDS) == SignalRequest.STOP) {
-                    agent.skipHandOver();
+                    agent.skipHandover();
                 }
             }
             LOG.error("The agent did not stop within {} s; exiting now", STOP_TIMEOUT.toSeconds());

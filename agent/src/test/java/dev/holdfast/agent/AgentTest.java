@@ -72,7 +72,7 @@ class AgentTest {
     private static final String HTTP_HOST = "127.0.0.51";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final AtomicReference<FakeVrrpEngine> engine = new AtomicReference<>();
     private Path configFile;
@@ -82,13 +82,13 @@ class AgentTest {
 
     @BeforeEach
     void start() throws Exception {
-        configFile = folder.resolve("holdfast.conf");
-        hookLog = folder.resolve("notify.log");
+        configFile = directory.resolve("holdfast.conf");
+        hookLog = directory.resolve("notify.log");
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.ofLiteral(HTTP_HOST))) {
             port = free.getLocalPort();
         }
         writeConfig(100, "VI_1");
-        agent = launch(folder.resolve("run"));
+        agent = launch(directory.resolve("run"));
     }
 
     @AfterEach
@@ -137,13 +137,13 @@ class AgentTest {
                                   interface = eth0, virtual-router-id = %1$d, advert-interval = 10ms, addresses = [10.0.0.%1$d]
                                 }
                                 """::formatted).collect(Collectors.joining()));
-        agent = launch(folder.resolve("run"));
+        agent = launch(directory.resolve("run"));
         assertThat(engine.get().warmedUpBeforeApply).isTrue();
     }
 
     @Test
     void writesEveryTransitionToFifoIncludingStop() throws Exception {
-        Path fifo = folder.resolve("fifo");
+        Path fifo = directory.resolve("fifo");
         Files.writeString(configFile, readOrEmpty(configFile) + "holdfast.vrrp.notify.fifo = \"" + fifo + "\"\n");
         agent.reload();
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
@@ -156,7 +156,7 @@ class AgentTest {
 
     @Test
     void publishesSyncGroupTransitionToHooksFifoAndStatus() throws Exception {
-        Path fifo = folder.resolve("fifo");
+        Path fifo = directory.resolve("fifo");
         // The group has the same name as its member, and the two must not be confused.
         Files.writeString(configFile, readOrEmpty(configFile) + """
                 holdfast.vrrp {
@@ -202,19 +202,19 @@ class AgentTest {
 
     @Test
     void writesPriorityChangesToFifoWhenEnabled() throws Exception {
-        Path fifo = folder.resolve("fifo");
+        Path fifo = directory.resolve("fifo");
         Files.writeString(
                 configFile,
                 readOrEmpty(configFile) + "holdfast.vrrp { notify.fifo = \"" + fifo
                         + "\", instances.VI_1.notify-priority-changes = true }\n");
         agent.reload();
         await().until(() -> engine.get().trackedPriorities.containsKey("VI_1"));
-        Files.createFile(folder.resolve("unhealthy"));
+        Files.createFile(directory.resolve("unhealthy"));
         try (BufferedReader pipe = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
             assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" BACKUP_PRIORITY 70");
             engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
             assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" MASTER 70");
-            Files.delete(folder.resolve("unhealthy"));
+            Files.delete(directory.resolve("unhealthy"));
             assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" MASTER_PRIORITY 100");
         }
         // Hooks run only for state transitions.
@@ -224,7 +224,7 @@ class AgentTest {
     @Test
     void lowersPriorityWhenTrackerFails() throws IOException {
         await().until(() -> engine.get().trackedPriorities.get("VI_1").priority() == 100);
-        Files.createFile(folder.resolve("unhealthy"));
+        Files.createFile(directory.resolve("unhealthy"));
         await().until(() -> engine.get().trackedPriorities.get("VI_1").priority() == 70);
         await().until(() -> readStateFile().equals("INSTANCE VI_1 BACKUP 70\n"));
     }
@@ -266,10 +266,10 @@ class AgentTest {
     }
 
     @Test
-    void reloadCommandPrintsFaultsOrAppliesFile() throws Exception {
+    void reloadCommandPrintsErrorsOrAppliesFile() throws Exception {
         StringWriter printed = new StringWriter();
         Cli cli = CliFixtures.nonInteractive(new PrintWriter(printed), new PrintWriter(printed));
-        String[] reload = {"reload", "--run-dir", folder.resolve("run").toString()};
+        String[] reload = {"reload", "--run-dir", directory.resolve("run").toString()};
 
         writeConfig(INVALID_PRIORITY, "VI_2");
         assertThat(cli.run(reload)).isEqualTo(ExitCode.CONFIGURATION);
@@ -319,7 +319,7 @@ class AgentTest {
         return CliFixtures.nonInteractive(output, output)
                 .run(Stream.concat(
                                 Stream.of(line.split(" ")),
-                                Stream.of("--run-dir", folder.resolve("run").toString()))
+                                Stream.of("--run-dir", directory.resolve("run").toString()))
                         .toArray(String[]::new));
     }
 
@@ -342,7 +342,7 @@ class AgentTest {
                 "holdfast.SECRET = 1",
                 "redis-cli -a SECRET ping"
             })
-    void keepsWrongLineOutOfStatus(String line) throws Exception {
+    void keepsInvalidConfigurationLineOutOfStatus(String line) throws Exception {
         writeConfig(120, "VI_2");
         Files.writeString(configFile, Files.readString(configFile) + "\n" + line + "\n");
         var _ = runCommand("reload");
@@ -372,9 +372,9 @@ class AgentTest {
         assertThat(engine.get().stopped).isTrue();
         assertThat(readOrEmpty(hookLog)).endsWith("INSTANCE VI_1 STOP 100\n");
         assertThat(readStateFile()).isEqualTo("INSTANCE VI_1 INIT 100\n");
-        assertThat(folder.resolve("run/control.sock")).doesNotExist();
+        assertThat(directory.resolve("run/control.sock")).doesNotExist();
         // This would throw if the directory were still locked.
-        agent = launch(folder.resolve("run"));
+        agent = launch(directory.resolve("run"));
     }
 
     @Test
@@ -459,7 +459,7 @@ class AgentTest {
                         "status",
                         "localhost",
                         "--run-dir",
-                        folder.resolve("run").toString()))
+                        directory.resolve("run").toString()))
                 .isEqualTo(ExitCode.DONE);
         assertThat(err.toString()).isEmpty();
         assertThat(out.toString()).containsPattern("""
@@ -470,14 +470,14 @@ class AgentTest {
 
     @Test
     void rejectsSecondAgentWithSameRunDir() {
-        assertThatThrownBy(() -> launch(folder.resolve("run")))
+        assertThatThrownBy(() -> launch(directory.resolve("run")))
                 .isInstanceOf(StartupException.class)
-                .hasMessage("another agent is running with the run-dir " + folder.resolve("run"));
+                .hasMessage("another agent is running with the run-dir " + directory.resolve("run"));
     }
 
     @Test
-    void skipsForceNewClusterHookOnceHealingIsEnabled() throws Exception {
-        Path hookMarker = folder.resolve("ran");
+    void skipsForceNewClusterHookOnceAutomaticRecoveryIsEnabled() throws Exception {
+        Path hookMarker = directory.resolve("ran");
         // The hook adds one line to the marker per run. It exits before the Docker command, which is only there for the
         // agent to detect. Under the policy "observe", the agent does not recover the Swarm, so the hook may run.
         Files.writeString(configFile, readOrEmpty(configFile) + """
@@ -502,34 +502,34 @@ class AgentTest {
     void rejectsSecondAgentWithSameStateDirWhenSwarmIsEnabled() throws Exception {
         Files.writeString(configFile, Files.readString(configFile).replace("swarm.enabled = false", """
                 swarm.docker-host = "unix://%s\"""".formatted(
-                        folder.resolve("no-engine"))));
+                        directory.resolve("no-engine"))));
         agent.reload();
-        Path state = folder.resolve("state");
-        assertThatThrownBy(() -> launch(folder.resolve("other")))
+        Path state = directory.resolve("state");
+        assertThatThrownBy(() -> launch(directory.resolve("other")))
                 .isInstanceOf(StartupException.class)
                 .hasMessage(
                         "another agent is running with the state-dir " + state
                                 + ". Stop the other agent first, because a host needs either the package or the container, not both");
         // Stopping the first agent releases the lock.
         agent.stop();
-        agent = launch(folder.resolve("other"));
+        agent = launch(directory.resolve("other"));
     }
 
     @Test
     void releasesRunDirWhenEngineFailsToStart() throws Exception {
         assertThatThrownBy(() -> Agent.start(
-                        () -> ConfigLoader.load(configFile), folder.resolve("other"), folder.resolve("state"), _ -> {
+                        () -> ConfigLoader.load(configFile), directory.resolve("other"), directory.resolve("state"), _ -> {
                             throw new EngineException("CAP_NET_RAW is missing");
                         }))
                 .isInstanceOf(StartupException.class)
                 .hasMessage("CAP_NET_RAW is missing");
         agent.stop();
         // This would throw if the failed start had kept the lock.
-        agent = launch(folder.resolve("other"));
+        agent = launch(directory.resolve("other"));
     }
 
     private Agent launch(Path runDir) throws ConfigException, StartupException {
-        return Agent.start(() -> ConfigLoader.load(configFile), runDir, folder.resolve("state"), listener -> {
+        return Agent.start(() -> ConfigLoader.load(configFile), runDir, directory.resolve("state"), listener -> {
             FakeVrrpEngine fake = new FakeVrrpEngine(listener);
             engine.set(fake);
             return fake;
@@ -560,15 +560,15 @@ class AgentTest {
                   swarm.enabled = false
                 }
                 """.formatted(
-                        HTTP_HOST, port, name, virtualRouterId, priority, hookLog, folder.resolve("unhealthy")));
+                        HTTP_HOST, port, name, virtualRouterId, priority, hookLog, directory.resolve("unhealthy")));
     }
 
     private String readStateFile() {
-        return readOrEmpty(folder.resolve("run/state"));
+        return readOrEmpty(directory.resolve("run/state"));
     }
 
     private JsonNode fetchStatus() throws ControlException {
-        return new ControlClient(folder.resolve("run"), Duration.ofSeconds(30)).send("status", JsonNode.class);
+        return new ControlClient(directory.resolve("run"), Duration.ofSeconds(30)).send("status", JsonNode.class);
     }
 
     /** Waits for the HTTP server, which the agent opens in the background. */

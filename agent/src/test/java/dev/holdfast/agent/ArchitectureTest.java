@@ -34,7 +34,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void findingsDoNotDependOnTheTrackerNorTheTrackerOnItsViews() {
+    void monitoringStagesDependOnlyOnEarlierStages() {
         List<String> stages = List.of("status", "problems", "history", "alerts", "views");
         for (int earlier = 0; earlier < stages.size(); earlier++) {
             for (String later : stages.subList(earlier + 1, stages.size())) {

@@ -50,13 +50,13 @@ class DocumentationTest {
 
     @ParameterizedTest
     @MethodSource("configurations")
-    void loadsEveryDocumentedConfiguration(String block, @TempDir Path folder) throws Exception {
+    void loadsEveryDocumentedConfiguration(String block, @TempDir Path directory) throws Exception {
         // A snippet that defines no instance is appended to a minimal configuration.
         String base = block.contains("virtual-router-id") ? "" : """
                 holdfast.vrrp.instances.VI_1 { interface = eth0, virtual-router-id = 51, addresses = ["192.168.1.70/24"] }
                 holdfast.peers.secret.file = "/etc/holdfast/holdfast.secret"
                 """;
-        Path file = Files.writeString(folder.resolve("holdfast.conf"), base + block);
+        Path file = Files.writeString(directory.resolve("holdfast.conf"), base + block);
 
         assertThat(ConfigLoader.loadForCheck(file).config().vrrp().instances()).isNotEmpty();
     }
@@ -139,12 +139,12 @@ class DocumentationTest {
     /** Only the syntax is checked. A command may still fail because there is no configuration or agent. */
     @ParameterizedTest
     @MethodSource("commandLines")
-    void parsesEveryDocumentedCommandLine(String line, @TempDir Path folder) {
+    void parsesEveryDocumentedCommandLine(String line, @TempDir Path directory) {
         List<String> words = new ArrayList<>(List.of(line.split("\\s+", -1)));
         if (Stream.of("status", "heal", "handover", "dropped", "reload", "history", "alerts", "get")
                 .anyMatch(line::startsWith)) {
             // An empty run directory keeps these commands away from a real agent on this machine.
-            words.addAll(List.of("--run-dir", folder.toString()));
+            words.addAll(List.of("--run-dir", directory.toString()));
         }
         if (Stream.of("init", "join", "token", "sign", "forget", "address", "set", "maintenance")
                 .anyMatch(line::startsWith)) {

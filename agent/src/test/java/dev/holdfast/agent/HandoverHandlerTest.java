@@ -32,7 +32,7 @@ class HandoverHandlerTest {
     private static final Duration HANDOVER_DURATION = Duration.ofMillis(614);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final AtomicReference<FakeVrrpEngine> engine = new AtomicReference<>();
     private final StringWriter out = new StringWriter();
@@ -45,7 +45,7 @@ class HandoverHandlerTest {
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
         }
-        Path file = Files.writeString(folder.resolve("holdfast.conf"), """
+        Path file = Files.writeString(directory.resolve("holdfast.conf"), """
                 holdfast.http.listen = "127.0.0.1:%d"
                 holdfast.swarm.enabled = false
                 holdfast.vrrp.instances {
@@ -53,7 +53,7 @@ class HandoverHandlerTest {
                   VI_2 { interface = eth0, virtual-router-id = 52, addresses = ["10.0.0.71/24"] }
                 }
                 """.formatted(port));
-        agent = Agent.start(() -> ConfigLoader.load(file), folder.resolve("run"), folder.resolve("state"), listener -> {
+        agent = Agent.start(() -> ConfigLoader.load(file), directory.resolve("run"), directory.resolve("state"), listener -> {
             FakeVrrpEngine fake = new FakeVrrpEngine(listener);
             engine.set(fake);
             return fake;
@@ -68,7 +68,7 @@ class HandoverHandlerTest {
     private ExitCode handOver(String... instance) {
         List<String> arguments = new ArrayList<>(List.of("handover"));
         arguments.addAll(List.of(instance));
-        arguments.addAll(List.of("--run-dir", folder.resolve("run").toString()));
+        arguments.addAll(List.of("--run-dir", directory.resolve("run").toString()));
         return CliFixtures.nonInteractive(new PrintWriter(out), new PrintWriter(err))
                 .run(arguments.toArray(String[]::new));
     }

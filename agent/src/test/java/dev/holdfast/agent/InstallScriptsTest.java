@@ -107,7 +107,7 @@ class InstallScriptsTest {
     }
 
     @Test
-    void keepsAddressIfPolicyRcForbidsRestart() throws Exception {
+    void keepsVipIfPolicyRcForbidsRestart() throws Exception {
         letAnotherHostTakeOver();
         // On Debian, exit status 101 of this script forbids packages to start or stop services.
         write("usr/sbin/policy-rc.d", "exit 101");

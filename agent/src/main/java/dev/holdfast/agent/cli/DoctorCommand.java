@@ -160,7 +160,7 @@ record DoctorCommand(Output output) implements Subcommand {
      * probably runs in a container with a different file system.
      */
     private static boolean isDeleted(Path file) {
-        Path folder = file.getParent();
-        return Files.notExists(file) && folder != null && Files.isDirectory(folder);
+        Path directory = file.getParent();
+        return Files.notExists(file) && directory != null && Files.isDirectory(directory);
     }
 }

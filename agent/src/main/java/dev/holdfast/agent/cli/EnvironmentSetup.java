@@ -104,8 +104,8 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                                     + " cannot discover while the other hosts are down"));
             draft.commit();
         }
-        Optional<URI> formerAlerts = previous.flatMap(config -> config.local().initialAlertUrl());
-        if (formerAlerts.isPresent() && !formerAlerts.equals(alerts)) {
+        Optional<URI> previousAlerts = previous.flatMap(config -> config.local().initialAlertUrl());
+        if (previousAlerts.isPresent() && !previousAlerts.equals(alerts)) {
             output.err()
                     .println(
                             "warning: " + Variable.ALERTS
@@ -159,17 +159,17 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
         InterfaceInfo nic = wizard(settings, host).chooseInterface(vip);
         int priority =
                 settings.get(Variable.PRIORITY, InitDefaults::parsePriority).orElseGet(() -> choosePriority(nic, vip));
-        Optional<InstanceSpec> known = previous.flatMap(config -> findRouter(config, vip.address()))
+        Optional<InstanceSpec> previousRouter = previous.flatMap(config -> findRouter(config, vip.address()))
                 .filter(router ->
                         router.addresses().stream().anyMatch(own -> own.prefixLength() == vip.prefixLength()));
         int id = settings.get(Variable.VIRTUAL_ROUTER_ID, InitWizard::parseRouterId)
-                .or(() -> known.map(InstanceSpec::virtualRouterId))
+                .or(() -> previousRouter.map(InstanceSpec::virtualRouterId))
                 .orElseGet(() -> InitDefaults.routerIdOf(vip.address()));
-        if (known.isPresent()
-                && known.get().virtualRouterId() == id
+        if (previousRouter.isPresent()
+                && previousRouter.get().virtualRouterId() == id
                 && previous.orElseThrow().peers().secrets().contains(secret)) {
             // None of the settings that all hosts must share has changed.
-            return keep(known.get(), nic, priority, id);
+            return reusePreviousText(previousRouter.get(), nic, priority, id);
         }
         InitWizard.VipLocation location;
         try {
@@ -183,9 +183,9 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
         }
 
         requireUnused(id, location);
-        if (known.isPresent() && location.master().isEmpty()) {
+        if (previousRouter.isPresent() && location.master().isEmpty()) {
             // No host owns the VIP, so assume that the other hosts are down and will return with the same settings.
-            return keep(known.get(), nic, priority, id);
+            return reusePreviousText(previousRouter.get(), nic, priority, id);
         }
         InitWizard wizard =
                 wizard(settings, host, "--virtual-router-id=" + id, "--nodes=" + host.hostName() + "=" + priority);
@@ -203,7 +203,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
     }
 
     /** Returns the previous file's text, with overrides for the interface, the priority and the router ID. */
-    private String keep(InstanceSpec router, InterfaceInfo nic, int priority, int id) throws IOException {
+    private String reusePreviousText(InstanceSpec router, InterfaceInfo nic, int priority, int id) throws IOException {
         return Files.readString(file).replaceFirst("^" + HEADER + ".*\n", "")
                 + "holdfast.vrrp.instances.\"%s\" { interface = \"%s\", priority = %d, virtual-router-id = %d }\n"
                         .formatted(router.name(), nic.name(), priority, id);
@@ -264,7 +264,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
      * Warns about variables that have no effect, because the container has its own configuration file and that file
      * does not refer to them.
      */
-    void warnOfUnusedVariables() {
+    void warnAboutUnusedVariables() {
         try {
             String text = Files.isRegularFile(file) ? Files.readString(file) : "";
             EnvironmentSettings.names().stream()

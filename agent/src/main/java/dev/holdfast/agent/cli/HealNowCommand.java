@@ -15,8 +15,8 @@ import picocli.CommandLine.ParseResult;
 record HealNowCommand(Output output) implements Subcommand {
     private static final Duration PREVIEW_TIMEOUT = Duration.ofSeconds(100);
     /**
-     * Covers four steps that may each take over a minute: waiting for an operation in progress, the forced recovery, the
-     * leader election, and the recovery of the overlay network.
+     * Covers four steps that may each take over a minute: waiting for an operation in progress, forcing the new
+     * cluster, electing a leader, and restoring the overlay networks.
      */
     private static final Duration HEAL_TIMEOUT = Duration.ofMinutes(6);
 

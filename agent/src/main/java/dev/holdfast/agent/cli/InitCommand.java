@@ -344,10 +344,10 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     /** Returns whether this process can create a configuration that persists, and prints the reason if it cannot. */
     static boolean checkContainer(Output output, Path file) {
-        Optional<Path> folder =
+        Optional<Path> directory =
                 Optional.ofNullable(file.toAbsolutePath().getParent()).filter(_ -> !file.equals(STDOUT));
         return output.reportContainer(ContainerSetup.inspect(dockerHost())
-                .map(container -> container.checkForWriting(HoconLoader.kernelHostName(), folder))
+                .map(container -> container.checkForWriting(HoconLoader.kernelHostName(), directory))
                 .orElse(List.of()));
     }
 

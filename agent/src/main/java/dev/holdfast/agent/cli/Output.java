@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.cli.Terminal.Colours;
+import dev.holdfast.agent.cli.Terminal.Colors;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.Printable;
@@ -16,7 +16,7 @@ import java.util.List;
  *
  * @param out standard output, for results
  * @param err standard error, for warnings, errors and progress
- * @param terminal the user's terminal, for prompts and colours
+ * @param terminal the user's terminal, for prompts and colors
  */
 record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
     /**
@@ -62,16 +62,16 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
      * continue. If there are errors, the warnings are omitted.
      */
     boolean reportContainer(List<Finding> findings) {
-        boolean fit = findings.stream().noneMatch(Finding::isError);
+        boolean canContinue = findings.stream().noneMatch(Finding::isError);
         findings.stream()
-                .filter(fit ? Finding::isProblem : Finding::isError)
+                .filter(canContinue ? Finding::isProblem : Finding::isError)
                 .forEach(finding -> err.println(
-                        fit
+                        canContinue
                                 ? "warning: " + finding.text() + " Action: " + String.join(" ", finding.remedy())
                                 : "error: " + finding.text() + " ["
                                         + finding.code().label() + "]"));
         err.flush();
-        return fit;
+        return canContinue;
     }
 
     /** Prints the reason for a failure in one line. */
@@ -85,10 +85,10 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
         out().println(JsonCodec.writeIndented(value));
     }
 
-    /** Prints text, with colours if the terminal supports them. */
+    /** Prints text, with colors if the terminal supports them. */
     void printText(String text) {
         String plain = Printable.lines(HostCommands.adapt(text));
-        out.print(terminal.hasColours() ? Colours.paint(plain) : plain);
+        out.print(terminal.hasColors() ? Colors.paint(plain) : plain);
     }
 
     static String joinLines(String text) {

@@ -46,7 +46,7 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
             }
             EnvironmentSetup setup = new EnvironmentSetup(output, ConfigFileOptions.file(parsed), System.getenv());
             if (hasFile) {
-                setup.warnOfUnusedVariables();
+                setup.warnAboutUnusedVariables();
             } else if (!setup.write()) {
                 return ExitCode.CONFIGURATION;
             }

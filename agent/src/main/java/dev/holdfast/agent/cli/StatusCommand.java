@@ -118,10 +118,10 @@ record StatusCommand(Output output) implements Subcommand {
         boolean verbose = parsed.hasMatchedOption("--verbose");
         if (!verbose) {
             // Prefer the text that the agent formats, which is faster. Its times are usable only in the same time zone.
-            StatusText ready = new ControlClient(CommonOptions.runDir(parsed), CLUSTER_STATUS_TIMEOUT)
+            StatusText formatted = new ControlClient(CommonOptions.runDir(parsed), CLUSTER_STATUS_TIMEOUT)
                     .send("status-text", StatusText.class);
-            if (ready.zone().equals(ZoneId.systemDefault().getId())) {
-                return ready;
+            if (formatted.zone().equals(ZoneId.systemDefault().getId())) {
+                return formatted;
             }
         }
         return StatusText.of(fetchClusterStatus(parsed), verbose);

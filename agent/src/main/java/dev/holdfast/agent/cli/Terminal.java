@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The interactive features that commands use: prompts, colours and periodic refresh. Tests supply fakes. */
+/** The interactive features that commands use: prompts, colors and periodic refresh. Tests supply fakes. */
 interface Terminal {
-    /** The implementation for pipes and scripts: it has no colours, and every prompt returns the end of input. */
+    /** The implementation for pipes and scripts: it has no colors, and every prompt returns the end of input. */
     Terminal NON_INTERACTIVE = new Terminal() {
         @Override
         public boolean isInteractive() {
@@ -18,7 +18,7 @@ interface Terminal {
         }
 
         @Override
-        public boolean hasColours() {
+        public boolean hasColors() {
             return false;
         }
 
@@ -36,8 +36,8 @@ interface Terminal {
     /** Returns whether standard input and output are connected to a terminal. */
     boolean isInteractive();
 
-    /** Returns whether the output may contain ANSI colours. */
-    boolean hasColours();
+    /** Returns whether the output may contain ANSI colors. */
+    boolean hasColors();
 
     /** Prints the question and reads one line. Returns empty at the end of input. */
     Optional<String> ask(String question);
@@ -66,8 +66,8 @@ interface Terminal {
             return NON_INTERACTIVE;
         }
         Console console = terminal.get();
-        // Any non-empty NO_COLOR turns colours off (no-color.org).
-        boolean colours = environment.getOrDefault("NO_COLOR", "").isEmpty()
+        // Any non-empty NO_COLOR turns colors off (no-color.org).
+        boolean colors = environment.getOrDefault("NO_COLOR", "").isEmpty()
                 && !environment.getOrDefault("TERM", "dumb").equals("dumb");
         return new Terminal() {
             @Override
@@ -76,8 +76,8 @@ interface Terminal {
             }
 
             @Override
-            public boolean hasColours() {
-                return colours;
+            public boolean hasColors() {
+                return colors;
             }
 
             @Override
@@ -104,9 +104,9 @@ interface Terminal {
     }
 
     /**
-     * Adds ANSI colours to state names. This happens after layout, so escape sequences do not affect column widths.
+     * Adds ANSI colors to state names. This happens after layout, so escape sequences do not affect column widths.
      */
-    final class Colours {
+    final class Colors {
         private static final Pattern HEALTHY_STATE = Pattern.compile("(?<=\\s)(MASTER|HAS_LEADER|UP)(?=[\\s,]|$)");
         private static final Pattern FAULTY_STATE = Pattern.compile(
                 "(?<=\\s)(FAULT|DOWN|NO_LEADER|DOCKER_DOWN|BROKEN|LOCKED|no host|no reachable host|unreachable|no leader)(?=[\\s,:]|$)");
@@ -115,10 +115,10 @@ interface Terminal {
         private static final String BOLD_RED = "\u001b[1;31m";
         private static final String RESET = "\u001b[0m";
 
-        private Colours() {}
+        private Colors() {}
 
         static String paint(String text) {
-            return text.lines().map(Colours::paintLine).collect(Collectors.joining("\n", "", "\n"));
+            return text.lines().map(Colors::paintLine).collect(Collectors.joining("\n", "", "\n"));
         }
 
         private static String paintLine(String line) {

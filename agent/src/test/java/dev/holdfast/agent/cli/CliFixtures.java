@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli;
 import dev.holdfast.agent.runtime.text.Printable;
 import java.io.PrintWriter;
 
-/** Creates command lines for tests. They never prompt or use colours, even if the tests run at a terminal. */
+/** Creates command lines for tests. They never prompt or use colors, even if the tests run at a terminal. */
 public final class CliFixtures {
     private CliFixtures() {}
 

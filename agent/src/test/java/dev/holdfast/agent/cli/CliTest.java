@@ -45,7 +45,7 @@ class CliTest {
             """;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
@@ -153,7 +153,7 @@ class CliTest {
     }
 
     @Test
-    void printsEachConfigurationFaultOnItsOwnLine() throws IOException {
+    void printsEachConfigurationErrorOnItsOwnLine() throws IOException {
         Path file = write("holdfast.conf", VALID_CONFIG.replace("51", "300").replace("10.0.0.70/24", "10.0.0.700/24"));
         for (String command : List.of("check", "run")) {
             err.getBuffer().setLength(0);
@@ -193,7 +193,7 @@ class CliTest {
     void reportsMissingFileAsConfigurationError() {
         for (String option : List.of("-c", "--keepalived-conf")) {
             err.getBuffer().setLength(0);
-            assertThat(run("check", option, folder.resolve("nowhere.conf").toString()))
+            assertThat(run("check", option, directory.resolve("nowhere.conf").toString()))
                     .isEqualTo(ExitCode.CONFIGURATION);
             assertThat(err.toString()).contains("nowhere.conf").doesNotContain("\tat ");
         }
@@ -277,10 +277,10 @@ class CliTest {
             })
     void failsWhenNoAgentIsRunning(String line) {
         List<String> words = new ArrayList<>(List.of(line.split(" ")));
-        words.addAll(List.of("--run-dir", folder.toString()));
+        words.addAll(List.of("--run-dir", directory.toString()));
         assertThat(run(words.toArray(String[]::new))).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString())
-                .isEqualTo("holdfast: no agent is running with --run-dir " + folder + System.lineSeparator());
+                .isEqualTo("holdfast: no agent is running with --run-dir " + directory + System.lineSeparator());
     }
 
     private ExitCode run(String... args) {
@@ -298,7 +298,7 @@ class CliTest {
     }
 
     private Path write(String name, String text) throws IOException {
-        return Files.writeString(folder.resolve(name), text);
+        return Files.writeString(directory.resolve(name), text);
     }
 
     @Test

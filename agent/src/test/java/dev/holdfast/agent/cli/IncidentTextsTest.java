@@ -44,7 +44,7 @@ class IncidentTextsTest {
     private final List<String> pages = new ArrayList<>();
 
     @Test
-    void rebootsAreQuiet() throws IOException {
+    void rebootsRaiseNoCriticalAlert() throws IOException {
         start();
         for (Host host : List.of(cube01, cube02)) {
             step(host.name() + " shuts down", host::shutDown, 240);
@@ -55,7 +55,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void slowUpgradeIsQuiet() throws IOException {
+    void slowUpgradeRaisesNoCriticalAlert() throws IOException {
         start();
         step("the package stops the agent on cube01", cube01::stopAgent, 120);
         status(cube03);
@@ -65,7 +65,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void agentThatRestartsDuringARebootKnowsOfIt() throws IOException {
+    void restartedAgentRemembersThatPeerIsRebooting() throws IOException {
         start();
         step("cube02 shuts down", cube02::shutDown, 20);
         for (Host host : List.of(cube01, cube03)) {
@@ -79,7 +79,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void hostThatHasJustJoinedIsNotDown() throws IOException {
+    void newlyJoinedHostIsNotReportedDown() throws IOException {
         start(List.of(cube01, cube03));
         step("cube02 joins", cube02::join, 120);
         status(cube03);
@@ -88,7 +88,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void deathOfAHostThatJoinedWhileRunningIsUrgent() throws IOException {
+    void failureOfHostThatJoinedWhileRunningIsCritical() throws IOException {
         start(List.of(cube02, cube03));
         step("cube01 starts with a copy of the token", () -> cube01.startAgent(false), 5);
         step("it joins by itself", cube01::join, 60);
@@ -97,7 +97,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void hostThatStaysAwayIsUrgent() throws IOException {
+    void hostThatStaysDownAfterShutdownIsCritical() throws IOException {
         start();
         step("cube02 shuts down", cube02::shutDown, 480);
         status(cube03);
@@ -106,7 +106,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void secondLossDuringARebootIsUrgent() throws IOException {
+    void secondHostFailureDuringRebootIsCritical() throws IOException {
         start();
         step("cube02 shuts down", cube02::shutDown, 60);
         step("cube01 loses power", cube01::losePower, 40);
@@ -116,7 +116,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void waitWithLostReplicasNamesHealNow() throws IOException {
+    void suggestsHealNowWhileRecoveryWaitsWithReplicasDown() throws IOException {
         cluster.swarm().deploy("shop_web", "cube03");
         start();
         step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 120);
@@ -126,7 +126,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void twoRebootsAtOnceAreUrgent() throws IOException {
+    void twoSimultaneousRebootsAreCritical() throws IOException {
         start();
         step("cube01 and cube02 shut down", () -> List.of(cube01, cube02).forEach(Host::shutDown), 60);
         step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 30);
@@ -134,7 +134,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void deathSoonAfterAnUpgradeIsUrgent() throws IOException {
+    void hostFailureSoonAfterUpgradeIsCritical() throws IOException {
         start();
         step("the package stops the agent on cube01", cube01::stopAgent, 10);
         step("it starts again", () -> cube01.startAgent(false), 60);
@@ -144,7 +144,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void resolutionLeavesOutAnEarlierRebootAndASleepingJob() throws IOException {
+    void resolutionOmitsEarlierRebootAndIdleJob() throws IOException {
         cluster.swarm().deploy("backup", "cube01").withData().tiedTo("cube01").endNightlyRun(TaskState.COMPLETE);
         start();
         step("cube02 shuts down", cube02::shutDown, 120);
@@ -156,7 +156,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void maintenanceNamesWhatWillWait() throws IOException {
+    void maintenanceListsAffectedServices() throws IOException {
         start();
         step("cube02 is drained", () -> cluster.swarm().setDrained("cube02", true), 60);
         cube02.setMaintenance(true);
@@ -171,7 +171,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void restartOfDockerOnTheLeaderIsQuietDespiteDatabaseAndNightlyJob() throws IOException {
+    void dockerRestartOnLeaderRaisesNoCriticalAlertDespiteDatabaseAndNightlyJob() throws IOException {
         cluster.swarm().deploy("backup", "cube02").withData().tiedTo("cube02").endNightlyRun(TaskState.COMPLETE);
         start();
         step("Docker stops on cube02", () -> cube02.setDocker(false), 55);
@@ -182,7 +182,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void nightlyJobThatFailsIsUrgent() throws IOException {
+    void failedNightlyJobIsCritical() throws IOException {
         var backup = cluster.swarm().deploy("backup", "cube02").endNightlyRun(TaskState.COMPLETE);
         start();
         step("the backup fails", () -> backup.endNightlyRun(TaskState.FAILED), 60);
@@ -191,7 +191,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void hostsThatReturnAfterAHealGiveOnlyAResolution() throws IOException {
+    void hostsReturningAfterRecoveryCauseOnlyAResolvedNotification() throws IOException {
         database.tiedTo();
         start();
         step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 25);
@@ -220,7 +220,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void forgetWorksWithoutALeaderAndAfterAHeal() throws IOException {
+    void forgetWorksWithoutLeaderAndAfterRecovery() throws IOException {
         start();
         step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 25);
         forget(cube01);
@@ -239,7 +239,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void firstHostGivesWayWithoutAWarning() throws IOException {
+    void vipMovesToHealthierHostWithoutWarning() throws IOException {
         start();
         step("another host serves better than cube01", cube01::giveWay, 60);
         status(cube03);
@@ -247,7 +247,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void bootingHostGivesNoVerdictBeforeItHearsItsPeers() throws IOException {
+    void bootingHostWaitsForPeersBeforeAlerting() throws IOException {
         List.of(cube01, cube02).forEach(host -> host.setDnsContainer(Claimant.State.READY));
         start();
         step("cube01 shuts down", cube01::shutDown, 60);
@@ -261,7 +261,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void labelEndsAlarmAboutHobbyService() throws IOException {
+    void labelingServiceAsNonEssentialEndsItsAlert() throws IOException {
         start();
         step("shop_web begins to crash", () -> web.setCrashing(true), 90);
         step(
@@ -272,7 +272,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void hobbyServiceIsShownButRaisesNoAlarm() throws IOException {
+    void nonEssentialServiceIsShownButRaisesNoAlert() throws IOException {
         var game = cluster.swarm().deploy("minecraft", "cube03").withLabel(SwarmService.ESSENTIAL_LABEL, "false");
         start();
         step("minecraft begins to crash", () -> game.setCrashing(true), 180);
@@ -284,7 +284,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void pulledCable() throws IOException {
+    void unpluggedCableIsReportedAsHostDown() throws IOException {
         start();
         step("the cable of cube01 is pulled", () -> cube01.setPlugged(false), 90);
         status(cube03);
@@ -294,7 +294,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void switchThatWasOff() throws IOException {
+    void switchOutageRaisesNoCriticalAlert() throws IOException {
         start();
         step("the switch stops forwarding", () -> cluster.hosts().forEach(host -> host.setConnected(false)), 70);
         status(cube03);
@@ -303,7 +303,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void twoDeadDnsContainers() throws IOException {
+    void serviceVipWithoutReadyContainerIsCritical() throws IOException {
         Consumer<Claimant.State> setBoth =
                 state -> List.of(cube01, cube02).forEach(host -> host.setDnsContainer(state));
         setBoth.accept(Claimant.State.READY);
@@ -315,7 +315,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void strayAdverts() throws IOException {
+    void rejectedAdvertisementsRaiseOneCriticalAlert() throws IOException {
         start();
         step("many strangers send adverts", () -> cluster.setStrayAdverts(true), 240);
         status(cube03);
@@ -324,7 +324,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void busyHostsAreNeverCalledDown() throws IOException {
+    void overloadedHostsAreNotReportedDown() throws IOException {
         start();
         step("cube01 and cube02 answer late", () -> List.of(cube01, cube02).forEach(host -> host.setSlow(true)), 60);
         status(cube03);
@@ -344,7 +344,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void agentThatStaysDeadIsUrgentThoughItsHostRuns() throws IOException {
+    void deadAgentOnRunningHostIsCritical() throws IOException {
         start();
         step("the agent on cube02 is killed", cube02::killAgent, 180);
         step("it starts again", () -> cube02.startAgent(false), 30);
@@ -352,7 +352,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void lossOfTheOnlyManagerPromisesNoRepair() throws IOException {
+    void lossOfOnlyManagerDoesNotPromiseRecovery() throws IOException {
         List.of("cube01", "cube03").forEach(cluster.swarm()::demote);
         start();
         status(cube03);
@@ -363,7 +363,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void causeComesFirstAndAloneHasARemedy() throws IOException {
+    void rootCauseComesFirstAndHasTheOnlyRecommendedAction() throws IOException {
         List.of("mail", "wiki")
                 .forEach(name ->
                         cluster.swarm().deploy(name, "cube02").withData().tiedTo("cube02"));
@@ -375,7 +375,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void serviceThatServesIsNoAlarmWhileHostsReturn() throws IOException {
+    void degradedServiceRaisesNoAlertWhileItsHostReturns() throws IOException {
         web.moveTo("cube03");
         start();
         step(
@@ -392,7 +392,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void waitForLostManagersNamesItsEndAndTheCommand() throws IOException {
+    void waitForLostManagersShowsDeadlineAndHealCommand() throws IOException {
         web.moveTo("cube03");
         database.tiedTo("cube03").moveTo("cube03");
         start();
@@ -430,7 +430,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void flappingCableCostsAtMostThreeMessages() throws IOException {
+    void flappingLinkCausesAtMostThreeNotifications() throws IOException {
         start();
         for (int secondsUp : List.of(10, 25, 40, 15, 50, 20)) {
             step("the cable of cube01 is pulled", () -> cube01.setPlugged(false), 25);
@@ -464,7 +464,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void upgradeOfTheOnlyManagerIsQuiet() throws IOException {
+    void upgradeOfOnlyManagerRaisesNoCriticalAlert() throws IOException {
         List.of("cube01", "cube03").forEach(cluster.swarm()::demote);
         start();
         step("the package stops the agent on cube02, the only manager", cube02::stopAgent, 120);
@@ -473,7 +473,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void problemIsNotOverWhileNobodyCanMeasureIt() throws IOException {
+    void problemStaysOpenWhileNoHostCanMeasureIt() throws IOException {
         start();
         step("shop_web begins to crash", () -> web.setCrashing(true), 90);
         step("cube01 and cube02 shut down", () -> List.of(cube01, cube02).forEach(Host::shutDown), 180);
@@ -482,7 +482,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void outageOfAServiceThatHasLostTasksIsNews() throws IOException {
+    void outageOfDegradedServiceRaisesNewAlert() throws IOException {
         var second = cluster.swarm().deploy("shop_web", "cube03");
         start();
         step("one replica of shop_web begins to crash", () -> web.setCrashing(true), 900);
@@ -492,7 +492,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void returnOfAHostExcusesNoTaskThatKeepsFailing() throws IOException {
+    void returningHostDoesNotMaskTaskThatKeepsFailing() throws IOException {
         var second = cluster.swarm().deploy("shop_web", "cube03").tiedTo("cube03");
         start();
         step("cube01 loses power", cube01::losePower, 120);
@@ -503,7 +503,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void lostRulesExplainNoCrashOnAnotherHost() throws IOException {
+    void missingFirewallRulesAreNotBlamedForCrashOnAnotherHost() throws IOException {
         var second = cluster.swarm().deploy("shop_web", "cube03").tiedTo("cube03");
         var mail = cluster.swarm().deploy("mail", "cube01").tiedTo("cube01");
         start();
@@ -521,7 +521,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void lostHostExplainsNoCrashOnAnotherHost() throws IOException {
+    void failedHostIsNotBlamedForCrashOnAnotherHost() throws IOException {
         var mail = cluster.swarm().deploy("mail", "cube03").tiedTo("cube03");
         start();
         step("cube01 loses power", cube01::losePower, 300);
@@ -537,7 +537,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void messageAboutTwoCausesHasBothRemedies() throws IOException {
+    void notificationAboutTwoCausesRecommendsBothActions() throws IOException {
         start();
         step(
                 "shop_web and shop_db begin to crash",
@@ -547,7 +547,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void newAddressOfTheOnlyManagerComesFirst() throws IOException {
+    void changedAddressOfOnlyManagerIsReportedAsRootCause() throws IOException {
         List.of("cube01", "cube03").forEach(cluster.swarm()::demote);
         cluster.swarm().deploy("mail", "cube01").withData().tiedTo("cube01");
         start();
@@ -561,7 +561,7 @@ class IncidentTextsTest {
     }
 
     @Test
-    void restartOfTheAgentForgetsNoOpenProblem() throws IOException {
+    void openProblemsSurviveAgentRestart() throws IOException {
         start();
         step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 150);
         step("the agent on cube03 stops", cube03::stopAgent, 10);
@@ -612,7 +612,7 @@ class IncidentTextsTest {
      * Lets the cluster settle, and compares the transcript with the golden file. Each test also lists the titles of its
      * critical alerts, so that regenerating the files cannot add or drop one unnoticed.
      */
-    private void finish(String name, String... urgentTitles) throws IOException {
+    private void finish(String name, String... criticalTitles) throws IOException {
         cluster.run(150);
         cluster.write(
                 "cube03$ holdfast history",
@@ -621,12 +621,12 @@ class IncidentTextsTest {
                                 cube03.events(), cube03.status().problems()),
                         ZoneOffset.UTC));
         cluster.write("cube03$ journalctl -u holdfast   # problems and repairs", cluster.log());
-        String folder = System.getProperty("page.dump");
-        if (folder != null) {
-            Files.write(Path.of(folder, name + ".jsonl"), pages);
+        String directory = System.getProperty("page.dump");
+        if (directory != null) {
+            Files.write(Path.of(directory, name + ".jsonl"), pages);
         }
         new GoldenFile("incident-" + name + ".txt")
                 .assertMatches(cluster.transcript().stripTrailing() + "\n");
-        assertThat(cluster.urgentTitles()).containsExactly(urgentTitles);
+        assertThat(cluster.urgentTitles()).containsExactly(criticalTitles);
     }
 }

@@ -58,7 +58,7 @@ class InitCommandTest {
         }
 
         @Override
-        public boolean hasColours() {
+        public boolean hasColors() {
             return false;
         }
 
@@ -78,7 +78,7 @@ class InitCommandTest {
     private final StringWriter err = new StringWriter();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @ParameterizedTest
     @CsvSource({
@@ -94,7 +94,7 @@ class InitCommandTest {
         new ServiceStarter(
                         new Output(new PrintWriter(out), new PrintWriter(err), new ScriptedTerminal(answer)),
                         calls::add)
-                .offerToStart(defaultFile ? DefaultPaths.CONFIG_FILE : folder, promptAllowed);
+                .offerToStart(defaultFile ? DefaultPaths.CONFIG_FILE : directory, promptAllowed);
 
         assertThat(calls.contains("restart holdfast")).isEqualTo(expectStart);
         assertThat(out.toString()).contains(expectStart ? "Holdfast is running" : "To start Holdfast");
@@ -102,12 +102,12 @@ class InitCommandTest {
 
     @Test
     void importsKeepalivedConfiguration() throws Exception {
-        Path script = Files.writeString(folder.resolve("notify.sh"), "docker swarm init --force-new-cluster\n");
+        Path script = Files.writeString(directory.resolve("notify.sh"), "docker swarm init --force-new-cluster\n");
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
         Path keepalived = Files.writeString(
-                folder.resolve("keepalived.conf"),
+                directory.resolve("keepalived.conf"),
                 KEEPALIVED.replace("interface eth0", "interface eth0\n  notify \"" + script + "\""));
-        Path file = folder.resolve("etc/holdfast.conf");
+        Path file = directory.resolve("etc/holdfast.conf");
 
         assertThat(init(acceptingImport(), keepalived, file)).isEqualTo(ExitCode.DONE);
 
@@ -126,10 +126,10 @@ class InitCommandTest {
     @Test
     void omitsTrackScriptThatDoesNotExist() throws Exception {
         Path keepalived = Files.writeString(
-                folder.resolve("keepalived.conf"),
+                directory.resolve("keepalived.conf"),
                 "vrrp_script gone {\nscript /no/such\n}\n"
                         + KEEPALIVED.replace("interface eth0", "interface eth0\ntrack_script {\ngone\n}"));
-        Path file = folder.resolve("holdfast.conf");
+        Path file = directory.resolve("holdfast.conf");
 
         assertThat(init(acceptingImport(), keepalived, file)).isEqualTo(ExitCode.DONE);
 
@@ -140,12 +140,12 @@ class InitCommandTest {
     @Test
     void initAndCheckRejectScriptThatStopsKeepalived() throws Exception {
         Path script =
-                Files.writeString(folder.resolve("web.sh"), "#!/bin/sh\npgrep nginx || systemctl stop keepalived\n");
+                Files.writeString(directory.resolve("web.sh"), "#!/bin/sh\npgrep nginx || systemctl stop keepalived\n");
         Path keepalived = Files.writeString(
-                folder.resolve("keepalived.conf"),
+                directory.resolve("keepalived.conf"),
                 "vrrp_script web {\nscript \"/bin/sh " + script + "\"\n}\n"
                         + KEEPALIVED.replace("interface eth0", "interface eth0\ntrack_script {\nweb\n}"));
-        Path file = folder.resolve("holdfast.conf");
+        Path file = directory.resolve("holdfast.conf");
         CheckCommand check =
                 new CheckCommand(new Output(new PrintWriter(out), new PrintWriter(err), Terminal.NON_INTERACTIVE));
 
@@ -162,9 +162,9 @@ class InitCommandTest {
     @Test
     void warnsThatLoadBalancingWillStop() throws Exception {
         Path keepalived =
-                Files.writeString(folder.resolve("keepalived.conf"), KEEPALIVED + "virtual_server 10.0.0.70 80 {\n}\n");
+                Files.writeString(directory.resolve("keepalived.conf"), KEEPALIVED + "virtual_server 10.0.0.70 80 {\n}\n");
 
-        assertThat(init(acceptingImport(), keepalived, folder.resolve("holdfast.conf")))
+        assertThat(init(acceptingImport(), keepalived, directory.resolve("holdfast.conf")))
                 .isEqualTo(ExitCode.DONE);
 
         assertThat(out.toString()).contains("keepalived also provides load balancing");
@@ -201,8 +201,8 @@ class InitCommandTest {
 
     @Test
     void writesAndPrintsChosenPolicyWithoutOverridingTheCluster() throws Exception {
-        Path keepalived = Files.writeString(folder.resolve("keepalived.conf"), KEEPALIVED);
-        Path file = folder.resolve("holdfast.conf");
+        Path keepalived = Files.writeString(directory.resolve("keepalived.conf"), KEEPALIVED);
+        Path file = directory.resolve("holdfast.conf");
 
         assertThat(init(acceptingImport(), keepalived, file, "--policy", "manual"))
                 .isEqualTo(ExitCode.DONE);
@@ -216,9 +216,9 @@ class InitCommandTest {
 
     @Test
     void rejectsUnknownPolicyBeforeWritingAnything() {
-        Path file = folder.resolve("holdfast.conf");
+        Path file = directory.resolve("holdfast.conf");
 
-        assertThatThrownBy(() -> init(acceptingImport(), folder.resolve("none"), file, "--policy", "brave"))
+        assertThatThrownBy(() -> init(acceptingImport(), directory.resolve("none"), file, "--policy", "brave"))
                 .hasMessage("the policy must be guarded, manual or observe");
         assertThat(file).doesNotExist();
     }
@@ -227,9 +227,9 @@ class InitCommandTest {
     void repeatsOnlyTheQuestionWithInvalidAnswer() {
         // Two invalid addresses, a valid one, and an unknown interface. The input ends at the fifth question.
         ScriptedTerminal terminal = new ScriptedTerminal("10.0.0", "224.0.0.18/24", "192.0.2.70/24", "nosuch0");
-        Path file = folder.resolve("holdfast.conf");
+        Path file = directory.resolve("holdfast.conf");
 
-        assertThatThrownBy(() -> init(terminal, folder.resolve("none"), file))
+        assertThatThrownBy(() -> init(terminal, directory.resolve("none"), file))
                 .hasMessageContaining("nothing was written");
 
         assertThat(terminal.questions()).hasSize(5);

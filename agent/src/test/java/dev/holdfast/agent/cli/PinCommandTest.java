@@ -34,7 +34,7 @@ class PinCommandTest {
             service("shop_web", Status.SAFE));
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final List<String> pinned = new CopyOnWriteArrayList<>();
 
@@ -61,7 +61,7 @@ class PinCommandTest {
                 _ -> new PinHandler.ListResponse(SERVICES),
                 "pin",
                 ControlServer.Handler.of(PinHandler.Request.class, this::pin));
-        try (RunDir runDir = RunDir.acquire(folder);
+        try (RunDir runDir = RunDir.acquire(directory);
                 ControlServer _ = ControlServer.open(runDir, handlers)) {
             String sessions = Stream.of(
                             "pin --yes",
@@ -90,7 +90,7 @@ class PinCommandTest {
         pinned.clear();
         StringWriter text = new StringWriter();
         ExitCode exit = CliFixtures.nonInteractive(new PrintWriter(text), new PrintWriter(text))
-                .run((command + " --run-dir " + folder).split(" ", -1));
+                .run((command + " --run-dir " + directory).split(" ", -1));
         return "$ holdfast " + command + "\n" + text + "=> " + exit + ", changed: " + pinned + "\n";
     }
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class PipeTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private static ProcessBuilder holdfast(String... arguments) {
         List<String> line = new ArrayList<>(List.of(
@@ -51,7 +51,7 @@ class PipeTest {
 
     @Test
     void checkReadsOutputOfImportFromPipe() throws Exception {
-        Path original = Files.writeString(folder.resolve("keepalived.conf"), """
+        Path original = Files.writeString(directory.resolve("keepalived.conf"), """
                 vrrp_instance VI_1 {
                     interface lo
                     virtual_router_id 51
@@ -78,7 +78,7 @@ class PipeTest {
     }
 
     @Test
-    void reportsLineNumberOfFaultInPipedInput() throws Exception {
+    void reportsLineNumberOfErrorInPipedInput() throws Exception {
         ProcessBuilder check = holdfast("check", "-c", "/dev/stdin").redirectErrorStream(true);
         String output = runPipeline(
                 /* expectedExitCode= */ 3, new ProcessBuilder("printf", "holdfast {\n\n  hppt = 1\n}\n"), check);

@@ -45,7 +45,7 @@ class StatusAndHealCommandsTest {
     private static final String PREVIEW_REFUSED = """
             {"state": "HAS_LEADER", "detail": "2 managers", "wouldForce": false, "advertise": null,
              "reason": "has-leader", "explanation": "the Swarm has a leader", "managers": [], "overridden": []}""";
-    private static final String OUTCOME_HEALED = """
+    private static final String OUTCOME_RECOVERED = """
             {"result": "success", "networkWorks": true, "detail": "Docker answered m1", "reason": "quorum-lost", "explanation": ""}""";
     private static final String OUTCOME_FAILED = """
             {"result": "failure", "detail": "Docker answered 500", "reason": "quorum-lost", "explanation": ""}""";
@@ -86,7 +86,7 @@ class StatusAndHealCommandsTest {
     private static final Clock CLOCK = Clock.fixed(Instant.parse("2020-01-02T12:00:00Z"), ZoneId.of("+01:00"));
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final ObjectMapper json = new ObjectMapper();
     private final StringWriter out = new StringWriter();
@@ -94,7 +94,7 @@ class StatusAndHealCommandsTest {
     private final List<String> receivedCommands = new ArrayList<>();
     private String preview = PREVIEW_WOULD_FORCE;
     private String hostStatus = HOST_STATUS;
-    private String outcome = OUTCOME_HEALED;
+    private String outcome = OUTCOME_RECOVERED;
     private RunDir runDir;
     private ControlServer server;
 
@@ -102,7 +102,7 @@ class StatusAndHealCommandsTest {
 
     @BeforeEach
     void serve() throws IOException {
-        runDir = RunDir.acquire(folder.resolve("run"));
+        runDir = RunDir.acquire(directory.resolve("run"));
         server = ControlServer.open(
                 runDir,
                 Map.of(
@@ -151,7 +151,7 @@ class StatusAndHealCommandsTest {
     }
 
     /** A terminal that gives the same input at every prompt, and ends {@code --watch} after a number of refreshes. */
-    private record FakeTerminal(Optional<String> input, boolean hasColours, AtomicInteger refreshesLeft)
+    private record FakeTerminal(Optional<String> input, boolean hasColors, AtomicInteger refreshesLeft)
             implements Terminal {
         @Override
         public boolean isInteractive() {
@@ -170,15 +170,15 @@ class StatusAndHealCommandsTest {
     }
 
     private static Terminal answering(String answer) {
-        return new FakeTerminal(Optional.of(answer), /* hasColours= */ false, new AtomicInteger(1));
+        return new FakeTerminal(Optional.of(answer), /* hasColors= */ false, new AtomicInteger(1));
     }
 
     private static Terminal withoutInput(int refreshes) {
-        return new FakeTerminal(Optional.empty(), /* hasColours= */ false, new AtomicInteger(refreshes));
+        return new FakeTerminal(Optional.empty(), /* hasColors= */ false, new AtomicInteger(refreshes));
     }
 
-    private static Terminal withColours() {
-        return new FakeTerminal(Optional.empty(), /* hasColours= */ true, new AtomicInteger(1));
+    private static Terminal withColors() {
+        return new FakeTerminal(Optional.empty(), /* hasColors= */ true, new AtomicInteger(1));
     }
 
     private ExitCode run(Terminal terminal, String... words) {
@@ -230,7 +230,7 @@ class StatusAndHealCommandsTest {
     }
 
     @Test
-    void statusOfOneHostExplainsItsHealing() {
+    void statusOfOneHostExplainsItsRecoveryDecision() {
         hostStatus = HEAL_STATUS;
         assertThat(run(Terminal.NON_INTERACTIVE, "status", "localhost")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
@@ -246,7 +246,7 @@ class StatusAndHealCommandsTest {
     }
 
     @Test
-    void statusListsAddressesAndHostsInAddressOrder() throws IOException {
+    void statusListsVipsAndHostsInAddressOrder() throws IOException {
         // The JSON is in UTC, and the table in CLOCK's zone, UTC+1. The clock of "b" is an hour ahead, so its 13:00Z
         // is really 12:00Z. "c" is not next for 10.0.0.70, because "b" has the higher priority.
         JsonNode cluster = json.readTree("""
@@ -319,8 +319,8 @@ class StatusAndHealCommandsTest {
     }
 
     @Test
-    void statusColoursStatesAtTerminal() {
-        assertThat(run(withColours(), "status")).isEqualTo(ExitCode.DONE);
+    void statusColorsStatesAtTerminal() {
+        assertThat(run(withColors(), "status")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains(GREEN + "MASTER" + RESET, RED + "unreachable" + RESET);
         assertThat(receivedCommands).containsOnly("status-text");
     }
@@ -366,7 +366,7 @@ class StatusAndHealCommandsTest {
         Cli cli = CliFixtures.nonInteractive(new PrintWriter(out), new PrintWriter(err));
         assertThat(cli.run("completion", "bash")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains("complete -F", "handover", "maintenance");
-        Path script = Files.writeString(folder.resolve("completion"), out.toString());
+        Path script = Files.writeString(directory.resolve("completion"), out.toString());
         // Simulates pressing Tab after "holdfast he", and prints the suggestions.
         Process bash = new ProcessBuilder(
                         "bash",

@@ -41,13 +41,13 @@ class PagePictureTest {
             """;
 
     @Test
-    void pictureShowsCurrentPageAndWords(@TempDir Path folder) throws Exception {
+    void screenshotShowsCurrentPageAndTexts(@TempDir Path directory) throws Exception {
         String page = Files.readString(PAGE);
-        String state = stateAfterPulledCable();
+        String state = stateAfterUnpluggedCable();
         String source = "status.html: " + StateFolder.checksum(page) + "\n" + words(state);
 
         if (Boolean.getBoolean("golden.update") && !source.equals(SOURCE.read())) {
-            takePicture(page.replace("<script>", FEED.replace("STATE", state) + "<script>"), folder);
+            takeScreenshot(page.replace("<script>", FEED.replace("STATE", state) + "<script>"), directory);
             SOURCE.assertMatches(source);
         }
 
@@ -57,7 +57,7 @@ class PagePictureTest {
     }
 
     /** Returns the JSON that cube02 sends to the page, with the README's addresses and this build's version. */
-    private static String stateAfterPulledCable() {
+    private static String stateAfterUnpluggedCable() {
         ScriptedCluster cluster = new ScriptedCluster();
         cluster.swarm().deploy("shop_web", "cube01");
         cluster.swarm().deploy("shop_web", "cube02");
@@ -86,8 +86,8 @@ class PagePictureTest {
                 .collect(Collectors.joining());
     }
 
-    private static void takePicture(String html, Path folder) throws IOException, InterruptedException {
-        Path shot = folder.resolve("page.png");
+    private static void takeScreenshot(String html, Path directory) throws IOException, InterruptedException {
+        Path shot = directory.resolve("page.png");
         ProcessBuilder command = new ProcessBuilder(
                         "chromium",
                         "--headless",
@@ -95,16 +95,16 @@ class PagePictureTest {
                         "--disable-background-networking",
                         "--hide-scrollbars",
                         "--window-size=1200,1040",
-                        "--user-data-dir=" + folder.resolve("profile"),
+                        "--user-data-dir=" + directory.resolve("profile"),
                         "--screenshot=" + shot,
-                        Files.writeString(folder.resolve("page.html"), html).toString())
+                        Files.writeString(directory.resolve("page.html"), html).toString())
                 .redirectErrorStream(true)
-                .redirectOutput(folder.resolve("log").toFile());
+                .redirectOutput(directory.resolve("log").toFile());
         command.environment().put("TZ", "UTC");
         Process chromium = command.start();
         try {
             assertThat(chromium.waitFor(2, TimeUnit.MINUTES) && Files.exists(shot))
-                    .as("Chromium takes a screenshot: %s", Files.readString(folder.resolve("log")))
+                    .as("Chromium takes a screenshot: %s", Files.readString(directory.resolve("log")))
                     .isTrue();
         } finally {
             chromium.destroy();

@@ -55,7 +55,7 @@ public final class ControlCommands {
     /** The arguments of {@code forget}. */
     public record ForgetRequest(String host) {}
 
-    /** The result of {@code reload}. If there are errors ({@code faults}), the agent has kept its previous configuration. */
+    /** The result of {@code reload}. Unless {@code faults} is empty, the agent has kept its old configuration. */
     public record ReloadResponse(List<String> faults, List<String> warnings) {
         static ReloadResponse of(ReloadResult result) {
             return new ReloadResponse(

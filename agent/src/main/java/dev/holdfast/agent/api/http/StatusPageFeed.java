@@ -110,14 +110,14 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
             ClusterReport report = reports.get()
                     .orElseGet(() -> ClusterReport.of(List.of(Agent.local(Optional.empty())), Instant.now()));
             List<Event> events = history.get();
-            if (takeIfNew(List.of(report, events))) {
+            if (rememberIfNew(List.of(report, events))) {
                 publishIfChanged(ReportCodec.writeForPage(report, events));
             }
         }
     }
 
     /** Remembers the content, and returns whether it needs to be serialized because it is new. */
-    private synchronized boolean takeIfNew(List<?> content) {
+    private synchronized boolean rememberIfNew(List<?> content) {
         boolean isNew = latest == null || !content.equals(latestContent);
         latestContent = content;
         return isNew;

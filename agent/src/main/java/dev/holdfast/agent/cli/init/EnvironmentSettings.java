@@ -33,15 +33,15 @@ public record EnvironmentSettings(Map<Variable, String> values) {
     private static final String FILE_SUFFIX = "_FILE";
 
     /** The other valid {@code HOLDFAST_} variables, which the image, the launcher script or the logging setup read. */
-    private static final Set<String> OTHERS =
+    private static final Set<String> OTHER_VARIABLES =
             Set.of("HOLDFAST_CONTAINER", "HOLDFAST_JAVA_OPTS", "HOLDFAST_LOG", "HOLDFAST_OPEN_FILES");
 
     private static final int MAX_FILE_BYTES = 4096;
 
     // A token counts as weak if it has too few distinct substrings of four characters. A token of the minimum length
     // (32) has 29 such substrings. They are nearly all different if it is random, but not if it repeats a word.
-    private static final int PIECE_LENGTH = 4;
-    private static final int MIN_DISTINCT_PIECES = 20;
+    private static final int SUBSTRING_LENGTH = 4;
+    private static final int MIN_DISTINCT_SUBSTRINGS = 20;
 
     /** The supported variables. Each corresponds to the option of {@code init} or {@code join} with the same name. */
     public enum Variable {
@@ -105,7 +105,7 @@ public record EnvironmentSettings(Map<Variable, String> values) {
         int split = Math.min(name.length(), PREFIX.length());
         boolean meantForUs =
                 Suggestions.closest(name.substring(0, split), List.of(PREFIX)).isPresent();
-        if (meantForUs && !names().contains(name) && !OTHERS.contains(name)) {
+        if (meantForUs && !names().contains(name) && !OTHER_VARIABLES.contains(name)) {
             // If the user forgot the "=", the name includes the value, which may be a secret. Print only its start.
             throw new IllegalArgumentException("unknown variable "
                     + name.replaceFirst("(?s)([^A-Za-z_]|(?<=.{32}).).*", "...")
@@ -134,11 +134,11 @@ public record EnvironmentSettings(Map<Variable, String> values) {
     }
 
     private static boolean isWeak(String token) {
-        long pieces = IntStream.rangeClosed(PIECE_LENGTH, token.length())
-                .mapToObj(end -> token.substring(end - PIECE_LENGTH, end))
+        long substrings = IntStream.rangeClosed(SUBSTRING_LENGTH, token.length())
+                .mapToObj(end -> token.substring(end - SUBSTRING_LENGTH, end))
                 .distinct()
                 .count();
-        return token.length() < ClusterSecret.MIN_LENGTH || pieces < MIN_DISTINCT_PIECES;
+        return token.length() < ClusterSecret.MIN_LENGTH || substrings < MIN_DISTINCT_SUBSTRINGS;
     }
 
     /**

@@ -35,12 +35,12 @@ public final class TrainingDocker {
      *     path returns an empty list
      */
     public static void main(String[] arguments) throws IOException {
-        Map<?, ?> answers = JSON.readValue(new File(arguments[1]), Map.class);
+        Map<?, ?> responses = JSON.readValue(new File(arguments[1]), Map.class);
         try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             server.bind(UnixDomainSocketAddress.of(arguments[0]));
             while (true) {
                 try (SocketChannel client = server.accept()) {
-                    answer(client, answers);
+                    respond(client, responses);
                 } catch (IOException | UncheckedIOException | NoSuchElementException e) {
                     // On a slow host, the agent may have timed out and closed the connection.
                 }
@@ -48,13 +48,13 @@ public final class TrainingDocker {
         }
     }
 
-    private static void answer(SocketChannel client, Map<?, ?> answers) throws IOException {
+    private static void respond(SocketChannel client, Map<?, ?> responses) throws IOException {
         List<String> head = new BufferedReader(Channels.newReader(client, US_ASCII))
                 .lines()
                 .takeWhile(line -> !line.isEmpty())
                 .toList();
         String path = head.getFirst().split("[ ?]", -1)[1];
-        String body = answers.containsKey(path) ? JSON.writeValueAsString(answers.get(path)) : "[]";
+        String body = responses.containsKey(path) ? JSON.writeValueAsString(responses.get(path)) : "[]";
         client.write(US_ASCII.encode("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n" + body));
     }
 }

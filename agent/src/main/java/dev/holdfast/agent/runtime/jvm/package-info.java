@@ -1,5 +1,5 @@
 /**
- * Support for the ahead-of-time (AOT) cache, which makes the JVM start faster. {@code StartCache} detects a cache that
+ * Support for the ahead-of-time (AOT) cache, which makes the JVM start faster. {@code AotCache} detects a cache that
  * the JVM ignores, and {@code TrainingDocker} helps to create the cache.
  */
 @NullMarked

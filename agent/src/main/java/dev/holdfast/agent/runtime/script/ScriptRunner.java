@@ -287,9 +287,9 @@ public final class ScriptRunner {
     }
 
     private static Optional<String> findTool(String name) {
-        for (String folder : List.of("/usr/bin/", "/bin/", "/usr/sbin/", "/sbin/")) {
-            if (Files.isExecutable(Path.of(folder + name))) {
-                return Optional.of(folder + name);
+        for (String directory : List.of("/usr/bin/", "/bin/", "/usr/sbin/", "/sbin/")) {
+            if (Files.isExecutable(Path.of(directory + name))) {
+                return Optional.of(directory + name);
             }
         }
         return Optional.empty();

@@ -86,7 +86,7 @@ public final class SystemdNotifier {
         return channel.isPresent();
     }
 
-    /** Returns how long the service manager waits for {@link #sendKeepAlive} before it restarts the agent, if at all. */
+    /** Returns how long systemd waits for {@link #sendKeepAlive} before it restarts the agent, if at all. */
     public Optional<Duration> watchdogTimeout() {
         return watchdogTimeout;
     }

@@ -24,11 +24,11 @@ public final class HostCommands {
      */
     private static final String PROGRAM = "(?<![-/.]|holdfast |--rm )(?!^holdfast[a-z ]*: )holdfast";
 
-    private static final List<Map.Entry<Pattern, String>> COMPOSE_FORMS =
-            forms("compose up -d", "compose down", "compose run --rm");
+    private static final List<Map.Entry<Pattern, String>> COMPOSE_RULES =
+            rewriteRules("compose up -d", "compose down", "compose run --rm");
 
-    private static final List<Map.Entry<Pattern, String>> RUN_FORMS =
-            forms("start holdfast", "update --restart no holdfast", "run -it --network host " + CONFIG_MOUNT + " --rm");
+    private static final List<Map.Entry<Pattern, String>> DOCKER_RUN_RULES = rewriteRules(
+            "start holdfast", "update --restart no holdfast", "run -it --network host " + CONFIG_MOUNT + " --rm");
 
     private HostCommands() {}
 
@@ -36,16 +36,16 @@ public final class HostCommands {
      * Returns pairs of a pattern and its replacement. The parameters are the {@code docker} arguments that start the
      * agent, disable it, and run a command in a temporary container.
      */
-    private static List<Map.Entry<Pattern, String>> forms(String start, String disable, String runOnce) {
+    private static List<Map.Entry<Pattern, String>> rewriteRules(String start, String disable, String runOnce) {
         return List.of(
-                form("systemctl (?:start|enable|enable --now) holdfast", start),
-                form("systemctl disable holdfast", disable),
-                form("systemctl (stop|restart) holdfast", "$1 holdfast"),
-                form("journalctl -u holdfast \\|", "logs holdfast 2>&1 |"),
-                form("journalctl -u holdfast", "logs holdfast"),
+                rewriteRule("systemctl (?:start|enable|enable --now) holdfast", start),
+                rewriteRule("systemctl disable holdfast", disable),
+                rewriteRule("systemctl (stop|restart) holdfast", "$1 holdfast"),
+                rewriteRule("journalctl -u holdfast \\|", "logs holdfast 2>&1 |"),
+                rewriteRule("journalctl -u holdfast", "logs holdfast"),
                 // These commands are needed before the agent can start, so they run in a temporary container.
-                form(PROGRAM + " (init|join|import|check)\\b", runOnce + " holdfast $1"),
-                form(
+                rewriteRule(PROGRAM + " (init|join|import|check)\\b", runOnce + " holdfast $1"),
+                rewriteRule(
                         PROGRAM
                                 + " (address|alerts|doctor|dropped|forget|get|handover|heal|history|maintenance|pin|reload"
                                 + "|set|sign|status|token|whatif|--help)\\b",
@@ -75,13 +75,13 @@ public final class HostCommands {
 
     static String forContainer(String text, boolean compose) {
         String adapted = text;
-        for (var form : compose ? COMPOSE_FORMS : RUN_FORMS) {
-            adapted = form.getKey().matcher(adapted).replaceAll(form.getValue());
+        for (var rule : compose ? COMPOSE_RULES : DOCKER_RUN_RULES) {
+            adapted = rule.getKey().matcher(adapted).replaceAll(rule.getValue());
         }
         return adapted;
     }
 
-    private static Map.Entry<Pattern, String> form(String packageCommand, String dockerArguments) {
+    private static Map.Entry<Pattern, String> rewriteRule(String packageCommand, String dockerArguments) {
         return Map.entry(Pattern.compile("(?:sudo )?" + packageCommand), "sudo docker " + dockerArguments);
     }
 }

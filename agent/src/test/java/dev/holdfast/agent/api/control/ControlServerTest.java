@@ -43,7 +43,7 @@ class ControlServerTest {
     private static final int MAX_SOCKET_PATH_BYTES = 106;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final CountDownLatch testFinished = new CountDownLatch(1);
     private final AtomicInteger statusCalls = new AtomicInteger();
@@ -52,7 +52,7 @@ class ControlServerTest {
 
     @BeforeEach
     void open() throws IOException {
-        runDir = RunDir.acquire(folder.resolve("run"));
+        runDir = RunDir.acquire(directory.resolve("run"));
         server = openServer(LONG_TIMEOUT);
     }
 
@@ -129,7 +129,7 @@ class ControlServerTest {
 
     @Test
     void suggestsInitOrStartWhenAgentIsNotRunning() throws IOException {
-        Path configuration = folder.resolve("holdfast.conf");
+        Path configuration = directory.resolve("holdfast.conf");
         assertThat(ControlClient.notRunningMessage(RunDir.DEFAULT, configuration, /* inContainer= */ false))
                 .endsWith("sudo holdfast init");
         Files.writeString(configuration, "# nothing yet\n\n");
@@ -143,7 +143,7 @@ class ControlServerTest {
     @Test
     void suggestsWaitingWhenAgentIsNotRunningInContainer() {
         assertThat(ControlClient.notRunningMessage(
-                        RunDir.DEFAULT, folder.resolve("missing.conf"), /* inContainer= */ true))
+                        RunDir.DEFAULT, directory.resolve("missing.conf"), /* inContainer= */ true))
                 .isEqualTo("the agent is not running in this container. If the container has just started, try again in"
                         + " a few seconds. Otherwise, check its log: sudo docker logs holdfast");
     }
@@ -180,7 +180,7 @@ class ControlServerTest {
 
     @Test
     void reportsRunDirThatCannotBeCreated() throws IOException {
-        Path file = Files.createFile(folder.resolve("file"));
+        Path file = Files.createFile(directory.resolve("file"));
         assertThatThrownBy(() -> RunDir.acquire(file.resolve("run")))
                 .hasMessageStartingWith("cannot use the run-dir " + file.resolve("run") + ": ");
     }
@@ -192,8 +192,8 @@ class ControlServerTest {
     @Test
     void rejectsRunDirTooLongForSocketPath() throws IOException {
         int spareBytes =
-                MAX_SOCKET_PATH_BYTES - RunDir.controlSocket(folder).toString().length();
-        Path longest = folder.resolve("x".repeat(spareBytes - "/".length()));
+                MAX_SOCKET_PATH_BYTES - RunDir.controlSocket(directory).toString().length();
+        Path longest = directory.resolve("x".repeat(spareBytes - "/".length()));
         try (RunDir locked = RunDir.acquire(longest);
                 var _ = locked.listen(RunDir.controlSocket(longest), _ -> {})) {
             SocketChannel.open(UnixDomainSocketAddress.of(RunDir.controlSocket(longest)))
@@ -204,7 +204,7 @@ class ControlServerTest {
 
     @Test
     void doesNotBlockIfLockFileIsFifo() throws Exception {
-        Path other = Files.createDirectory(folder.resolve("other"));
+        Path other = Files.createDirectory(directory.resolve("other"));
         assertThat(new ProcessBuilder("mkfifo", other.resolve("lock").toString())
                         .start()
                         .waitFor())

@@ -65,8 +65,8 @@ class EnvironmentSettingsTest {
     }
 
     @Test
-    void readsSameTokenFromFileAndFromQuotes(@TempDir Path folder) throws IOException {
-        String file = Files.writeString(folder.resolve("token"), TOKEN + "\n").toString();
+    void readsSameTokenFromFileAndFromQuotes(@TempDir Path directory) throws IOException {
+        String file = Files.writeString(directory.resolve("token"), TOKEN + "\n").toString();
 
         assertThat(read("HOLDFAST_TOKEN", "", "HOLDFAST_TOKEN_FILE", file).values())
                 .containsEntry(Variable.TOKEN, TOKEN);

@@ -46,7 +46,7 @@ class InitConfigFileTest {
             List.of());
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private static InterfaceInfo nic(String name, boolean up, String... addresses) {
         return new InterfaceInfo(
@@ -91,7 +91,7 @@ class InitConfigFileTest {
             10.0.0        | is not an IPv4 or IPv6 address
             10.0.0.7/99   | prefix length 99
             """)
-    void rejectsInvalidVirtualAddress(String text, String expectedMessage) {
+    void rejectsInvalidVip(String text, String expectedMessage) {
         assertThatThrownBy(() -> InitDefaults.parseVip(text, HOST))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(expectedMessage);
@@ -157,7 +157,7 @@ class InitConfigFileTest {
     }
 
     private HoldfastConfig load(InitConfigFile configFile) throws Exception {
-        Path file = Files.writeString(folder.resolve("holdfast.conf"), configFile.text());
+        Path file = Files.writeString(directory.resolve("holdfast.conf"), configFile.text());
         return ConfigLoader.loadForCheck(file).config();
     }
 

@@ -62,10 +62,10 @@ class JoinPlanTest {
     /** The file reserves priority 120 for "c.lan". The unlisted host "d" ranks one step below that. */
     @ParameterizedTest
     @CsvSource({"c.lan, 120", "d, 110"})
-    void copiesSharedSettingsAndReplacesHostSpecificOnes(String name, int priority, @TempDir Path folder)
+    void copiesSharedSettingsAndReplacesHostSpecificOnes(String name, int priority, @TempDir Path directory)
             throws Exception {
-        Files.writeString(folder.resolve("more.conf"), "holdfast.swarm.heal.policy = observe");
-        Path file = Files.writeString(folder.resolve("holdfast.conf"), """
+        Files.writeString(directory.resolve("more.conf"), "holdfast.swarm.heal.policy = observe");
+        Path file = Files.writeString(directory.resolve("holdfast.conf"), """
                 include "more.conf"
                 holdfast {
                   node = a

@@ -34,7 +34,7 @@ class PolicyChoiceTest {
     }
 
     @Test
-    void describesPoliciesThatNeverForceByThemselves() {
+    void describesPoliciesWithoutAutomaticRecovery() {
         String rest = """
                 Witness: not needed under this policy
                 Holdfast forces a new cluster only when you run sudo holdfast heal now, so a network partition alone cannot cause split-brain.

@@ -97,8 +97,8 @@ class LogTest {
     }
 
     @Test
-    void addsQueueAndMutesDockerClientInUserConfiguration(@TempDir Path folder) throws IOException {
-        Path xml = Files.writeString(folder.resolve("logback.xml"), """
+    void addsQueueAndMutesDockerClientInUserConfiguration(@TempDir Path directory) throws IOException {
+        Path xml = Files.writeString(directory.resolve("logback.xml"), """
                 <configuration>
                   <appender name="FILE" class="ch.qos.logback.core.FileAppender">
                     <file>%s/log</file>
@@ -106,7 +106,7 @@ class LogTest {
                   </appender>
                   <root level="debug"><appender-ref ref="FILE"/></root>
                 </configuration>
-                """.formatted(folder));
+                """.formatted(directory));
         LogSetup.apply(context, LogFormat.TEXT, xml);
         assertThat(context.getLogger("ROOT").iteratorForAppenders())
                 .toIterable()
@@ -115,12 +115,12 @@ class LogTest {
         context.getLogger("dev.holdfast.Test").debug("hello");
         context.getLogger("org.apache.hc.client5.http.wire").debug("a token");
         context.stop();
-        assertThat(folder.resolve("log")).hasContent("mine: hello");
+        assertThat(directory.resolve("log")).hasContent("mine: hello");
     }
 
     @Test
-    void fallsBackToStderrWhenUserConfigurationIsInvalid(@TempDir Path folder) throws IOException {
-        LogSetup.apply(context, LogFormat.TEXT, Files.writeString(folder.resolve("logback.xml"), "<configuration"));
+    void fallsBackToStderrWhenUserConfigurationIsInvalid(@TempDir Path directory) throws IOException {
+        LogSetup.apply(context, LogFormat.TEXT, Files.writeString(directory.resolve("logback.xml"), "<configuration"));
         AsyncAppender queue = (AsyncAppender) context.getLogger("ROOT").getAppender("log");
         assertThat(queue.iteratorForAppenders().next()).isInstanceOf(ConsoleAppender.class);
         context.stop();

@@ -37,7 +37,7 @@ class ScriptRunnerTest {
     private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 42, 126, 127, 255})
@@ -49,7 +49,7 @@ class ScriptRunnerTest {
 
     @Test
     void killsScriptAndAllDescendantsAtTimeout() throws InterruptedException {
-        Path pids = folder.resolve("pids");
+        Path pids = directory.resolve("pids");
         // The script starts one direct child and one orphan.
         String script = "sleep 600 & echo $! >>$1; (sleep 600 & echo $! >>$1); echo $$ >>$1; sleep 600";
         Duration enoughToStartAll = Duration.ofSeconds(2);
@@ -88,7 +88,7 @@ class ScriptRunnerTest {
 
     @Test
     void killsScriptOnInterrupt() throws InterruptedException {
-        Path pid = folder.resolve("pid");
+        Path pid = directory.resolve("pid");
         Thread runner = Thread.ofVirtual().start(() -> {
             try {
                 run(shellCommand("echo $$ >$1; sleep 600", pid.toString()), Duration.ofMinutes(10));
@@ -105,10 +105,10 @@ class ScriptRunnerTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void runsScriptThatForcesNewSwarmOnlyIfAllowed(boolean mayForce) throws Exception {
-        Path marker = folder.resolve("ran");
+        Path marker = directory.resolve("ran");
         // The script exits before the Docker command, which is only there for the runner to detect.
         Path script = Files.writeString(
-                folder.resolve("hook"), "touch " + marker + "\nexit\ndocker swarm init --force-new-cluster");
+                directory.resolve("hook"), "touch " + marker + "\nexit\ndocker swarm init --force-new-cluster");
         AtomicReference<ScriptResult> result = new AtomicReference<>();
 
         ScriptRunner.run(
@@ -159,7 +159,7 @@ class ScriptRunnerTest {
 
     @Test
     void passesArgumentsVerbatim() throws InterruptedException {
-        Path output = folder.resolve("said");
+        Path output = directory.resolve("said");
         run(shellCommand("printf %s \"$2\" >$1", output.toString(), "a  b'\"$HOME;`"), LONG_TIMEOUT);
         assertThat(readOrEmpty(output)).isEqualTo("a  b'\"$HOME;`");
     }
@@ -191,8 +191,8 @@ class ScriptRunnerTest {
 
     @Test
     void keepsStderrOpenForBackgroundChild() throws InterruptedException {
-        Path gate = folder.resolve("gate");
-        Path output = folder.resolve("said");
+        Path gate = directory.resolve("gate");
+        Path output = directory.resolve("said");
         // The child waits for the gate, which appears only after the script has exited. It then writes more than a
         // pipe can buffer, so it reports "alive" only if stderr is still being read.
         String service = "while [ ! -e $1 ]; do sleep 0.02; done; head -c 200000 /dev/zero >&2 && echo alive >$2";
@@ -215,8 +215,8 @@ class ScriptRunnerTest {
     @Test
     void refusesWorldWritableScriptAsRoot() throws Exception {
         assumeTrue(Libc.geteuid() == 0, "the permission check applies only to root");
-        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
-        Path script = Files.writeString(folder.resolve("check.sh"), "#!/bin/sh\nexit 0\n");
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Path script = Files.writeString(directory.resolve("check.sh"), "#!/bin/sh\nexit 0\n");
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxrwxrwx"));
         Command command = Command.of(script.toString());
 
@@ -264,7 +264,7 @@ class ScriptRunnerTest {
     /** A {@link Tracer} keeps the killed script from being reaped, as if the script hung in the kernel. */
     @Test
     void reportsTimeoutButKeepsWaitingForUnkillableScript() throws Exception {
-        Path pid = folder.resolve("pid");
+        Path pid = directory.resolve("pid");
         CompletableFuture<ScriptResult> outcome = new CompletableFuture<>();
         Process tracer = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -33,8 +33,8 @@ final class NotifySocket implements AutoCloseable {
     private final Process process;
     private final BlockingQueue<String> datagrams = new LinkedBlockingQueue<>();
 
-    NotifySocket(Path folder) throws IOException, InterruptedException {
-        this.path = folder.resolve("notify");
+    NotifySocket(Path directory) throws IOException, InterruptedException {
+        this.path = directory.resolve("notify");
         this.process = new ProcessBuilder("perl", "-e", RECEIVER_SCRIPT, path.toString())
                 .redirectErrorStream(true)
                 .start();

@@ -33,11 +33,11 @@ class SystemdNotifierTest {
     private static final Pattern RELOADING = Pattern.compile("RELOADING=1\\|MONOTONIC_USEC=(\\d+)");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void sendsSdNotifyMessages() throws Exception {
-        try (NotifySocket socket = new NotifySocket(folder)) {
+        try (NotifySocket socket = new NotifySocket(directory)) {
             SystemdNotifier notifier = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket.name()), PID);
 
             notifier.notifyReady();
@@ -55,7 +55,7 @@ class SystemdNotifierTest {
 
     @Test
     void writesMessagesToPipeOfContainerEntrypoint() throws Exception {
-        Path pipe = Files.createFile(folder.resolve("pipe"));
+        Path pipe = Files.createFile(directory.resolve("pipe"));
         SystemdNotifier notifier =
                 SystemdNotifier.of(Map.of("NOTIFY_PIPE", pipe.toString(), "WATCHDOG_USEC", "10000000"), PID);
 
@@ -70,7 +70,7 @@ class SystemdNotifierTest {
     /** The clock matters, because systemd ignores a reload notification that is older than its own request. */
     @Test
     void stampsReloadWithMonotonicClock() throws Exception {
-        try (NotifySocket socket = new NotifySocket(folder)) {
+        try (NotifySocket socket = new NotifySocket(directory)) {
             long before = monotonicMicros();
             SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket.name()), PID).notifyReloading();
             long after = monotonicMicros();
@@ -119,7 +119,7 @@ class SystemdNotifierTest {
     void toleratesMissingOrUnusableSocket() {
         SystemdNotifier withoutSocket = SystemdNotifier.of(Map.of("WATCHDOG_USEC", "10000000"), PID);
         SystemdNotifier missingSocket = SystemdNotifier.of(
-                Map.of("NOTIFY_SOCKET", folder.resolve("missing").toString()), PID);
+                Map.of("NOTIFY_SOCKET", directory.resolve("missing").toString()), PID);
         SystemdNotifier unsupportedSocket = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", "vsock:2:1234"), PID);
 
         assertThat(withoutSocket.isPresent()).isFalse();
@@ -134,7 +134,7 @@ class SystemdNotifierTest {
 
     @Test
     void sendsKeepAlivesOnlyWhileHealthyOrStopping() throws Exception {
-        try (NotifySocket socket = new NotifySocket(folder)) {
+        try (NotifySocket socket = new NotifySocket(directory)) {
             AtomicBoolean healthy = new AtomicBoolean(true);
             Semaphore failedHealthChecks = new Semaphore(0);
             AtomicReference<String> statusLine = new AtomicReference<>("VI_1 BACKUP");

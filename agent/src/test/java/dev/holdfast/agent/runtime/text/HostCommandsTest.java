@@ -56,7 +56,7 @@ class HostCommandsTest {
     }
 
     @Test
-    void suggestsNoComposeToContainerStartedByHand() {
+    void avoidsComposeCommandsForContainerStartedWithDockerRun() {
         String expected = "sudo docker run -it --network host -v /etc/holdfast:/etc/holdfast --rm holdfast join cube01";
 
         assertThat(HostCommands.forContainer("sudo holdfast join cube01", /* compose= */ false))
@@ -65,7 +65,7 @@ class HostCommandsTest {
     }
 
     @Test
-    void printsTheLineOfTheReadme() throws IOException {
+    void dockerRunCommandMatchesReadme() throws IOException {
         assertThat(Files.readString(Path.of("../README.md"))
                         .replace("\\\n  ", "")
                         .lines())

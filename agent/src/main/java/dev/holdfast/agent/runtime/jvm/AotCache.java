@@ -9,8 +9,8 @@ import java.util.Optional;
  * startup. The JVM uses the cache only if the jars have their original sizes and modification times, and gives
  * no clear message otherwise.
  */
-public final class StartCache {
-    private StartCache() {}
+public final class AotCache {
+    private AotCache() {}
 
     /**
      * Returns a warning if the cache exists but the JVM does not use it.

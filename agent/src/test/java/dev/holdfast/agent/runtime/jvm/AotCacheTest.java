@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the warning about an AOT cache that the JVM ignores. "sharing" in the VM info means that the cache is in
  * use.
  */
-class StartCacheTest {
+class AotCacheTest {
     @TempDir
     Path lib;
 
@@ -20,7 +20,7 @@ class StartCacheTest {
     void warnsWhenCacheExistsButIsUnused() throws IOException {
         Files.createFile(lib.resolve("holdfast.aot"));
 
-        assertThat(StartCache.warningIfUnused(lib, "mixed mode, emulated-client"))
+        assertThat(AotCache.warningIfUnused(lib, "mixed mode, emulated-client"))
                 .hasValueSatisfying(text -> assertThat(text).contains("cp -a").contains(lib.toString()));
     }
 
@@ -28,12 +28,12 @@ class StartCacheTest {
     void doesNotWarnWhenCacheIsUsed() throws IOException {
         Files.createFile(lib.resolve("holdfast.aot"));
 
-        assertThat(StartCache.warningIfUnused(lib, "mixed mode, emulated-client, sharing"))
+        assertThat(AotCache.warningIfUnused(lib, "mixed mode, emulated-client, sharing"))
                 .isEmpty();
     }
 
     @Test
     void doesNotWarnWithoutCache() {
-        assertThat(StartCache.warningIfUnused(lib, "mixed mode")).isEmpty();
+        assertThat(AotCache.warningIfUnused(lib, "mixed mode")).isEmpty();
     }
 }
