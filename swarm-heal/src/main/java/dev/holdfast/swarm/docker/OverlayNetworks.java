@@ -6,6 +6,7 @@ import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
@@ -65,8 +66,19 @@ final class OverlayNetworks {
     static ApiReply<Set<String>> listGossipPeers(DockerApi api) {
         return inspect(api, network -> network.path("Ingress").asBoolean())
                 .map(networks -> networks.stream()
-                        .flatMap(network -> network.path("Peers").findValuesAsText("IP").stream())
+                        .flatMap(network -> findPeerAddresses(network).stream())
                         .collect(Collectors.toSet()));
+    }
+
+    /**
+     * Returns the addresses of a network's peers. If a daemon drops itself from the gossip before it joins a network, it
+     * still lists itself there, but with an empty address or "unknown" ({@code NetworkDB.Peers} in Moby). Such an entry
+     * must not be mistaken for a member.
+     */
+    static List<String> findPeerAddresses(JsonNode network) {
+        return network.path("Peers").findValuesAsText("IP").stream()
+                .filter(address -> AdvertiseAddress.parseLiteral(address).isPresent())
+                .toList();
     }
 
     /** Inspects each matching overlay network, because the network list lacks the node-local details. */

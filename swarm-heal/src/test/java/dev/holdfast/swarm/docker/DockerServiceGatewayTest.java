@@ -217,6 +217,16 @@ class DockerServiceGatewayTest {
     }
 
     @Test
+    void ignoresGossipPeersWithoutAnAddress() throws IOException {
+        JsonNode network = DockerJson.JSON.readTree("""
+                {"Peers": [{"Name": "7c934a21a03b", "IP": "10.0.0.1"}, {"Name": "9f9b07151df7", "IP": "fd00::3"},
+                  {"Name": "1adcbae89621", "IP": "unknown"}, {"Name": "f649b2d61e36", "IP": ""}]}
+                """);
+
+        assertThat(OverlayNetworks.findPeerAddresses(network)).containsExactly("10.0.0.1", "fd00::3");
+    }
+
+    @Test
     void findsServiceWhoseOnlyTaskCountsAsStandaloneOrLacksItsEndpoint() throws IOException {
         JsonNode network = DockerJson.JSON.readTree("""
                 {"Name": "shop", "Driver": "overlay", "Services": {
