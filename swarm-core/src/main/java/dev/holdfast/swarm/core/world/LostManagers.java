@@ -219,11 +219,14 @@ public record LostManagers(
 
     private List<LostManager> findLostManagers(SwarmSnapshot snapshot, World world) {
         List<LostManager> result = new ArrayList<>();
+        // A manager that a forced recovery has removed from Raft can keep forwarding requests to the new leader for
+        // a minute. The lost managers then look healthy, but this node is about to be evicted.
+        boolean isRemoved = snapshot.self().filter(SwarmNode::isOutsideRaft).isPresent();
         // A manager that was demoted while it was lost stays on the list, because it is unaware of the demotion and can
         // still force a new cluster.
         for (LostManager manager : lost) {
             Optional<SwarmNode> node = snapshot.node(manager.id());
-            if (node.isPresent() && !isStablyHealthy(node.get(), world)) {
+            if (node.isPresent() && (isRemoved || !isStablyHealthy(node.get(), world))) {
                 result.add(manager);
             }
         }
