@@ -269,8 +269,7 @@ final class EndStateChecker {
                     exemptionForGivingUp(host, OperationChecker.Change.RESTART),
                     Exemption.SWITCHED_OFF.when(!scenario.hasPeerChannel()),
                     Exemption.AGENT_UNREACHABLE.when(!host.reachesAgentOf(docker.gossipCutOffBy.host)),
-                    Exemption.REPLICAS_WITH_DATA.when(
-                            scenario.hasReplicasWithData() && isAnyAgentRefusing(Reason.CANNOT_DRAIN)));
+                    Exemption.REPLICAS_WITH_DATA.when(isRefusedForReplicas(host)));
         }
         // Without another peer, such a daemon lists none at all, which is no evidence of the fault.
         boolean hasGossipPeer =
@@ -289,12 +288,17 @@ final class EndStateChecker {
                     Exemption.AGENT_UNREACHABLE.when(
                             !host.reachesAgentOf(docker.branch.leader.host) && docker.branch.leader != docker),
                     Exemption.RESTART_COSTS_QUORUM.when(host.isRefusing(Reason.WOULD_LOSE_QUORUM)),
-                    Exemption.REPLICAS_WITH_DATA.when(
-                            scenario.hasReplicasWithData() && isAnyAgentRefusing(Reason.CANNOT_DRAIN)));
+                    Exemption.REPLICAS_WITH_DATA.when(isRefusedForReplicas(host)));
         }
         if (!docker.staleLinks.isEmpty()) {
             addViolation(Violation.Kind.OVERLAY_BROKEN, docker + " has a stale VXLAN link");
         }
+    }
+
+    /** Returns whether the agents leave it to the operator to stop the host's tasks, which no pin could protect. */
+    private boolean isRefusedForReplicas(SimulatedHost host) {
+        return scenario.hasReplicasWithData()
+                && (isAnyAgentRefusing(Reason.CANNOT_DRAIN) || host.isRefusing(Reason.DATA_AT_RISK));
     }
 
     private void checkStandaloneContainers(SimulatedDocker docker) {
@@ -323,7 +327,7 @@ final class EndStateChecker {
                     Violation.Kind.UNFINISHED_REPAIR, docker + " has lost its labels", exemptionForLostLabels(host));
         }
         if (node.isDrainedByHoldfast() || node.isPaused()) {
-            addViolation(Violation.Kind.UNFINISHED_REPAIR, docker + " stays drained or paused");
+            addViolation(Violation.Kind.UNFINISHED_REPAIR, docker + " stays drained or paused", Exemption.REPLICAS_WITH_DATA.when(node.isPaused() && isRefusedForReplicas(host)));
         }
         if (docker.branch.drainedByOperator.contains(host) && !node.isDrainedByOperator()) {
             addViolation(Violation.Kind.UNFINISHED_REPAIR, docker + " has lost the operator's drain");

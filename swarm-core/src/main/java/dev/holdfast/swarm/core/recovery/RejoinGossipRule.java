@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
@@ -51,7 +52,13 @@ public final class RejoinGossipRule implements Rule {
         if (!isRestartDue(world)) {
             return Plan.nothingToDo();
         }
-        return RecoverRule.restartDocker(world, Reason.OVERLAY_PARTITIONED, RequiredPolicy.AT_LEAST_MANUAL);
+        // In the other cases, the manager that drained this node has already made the same check.
+        return world.nodeId()
+                .filter(_ -> isDroppedManager(world))
+                .flatMap(nodeId -> DataSafety.checkLeave(world, nodeId))
+                .filter(Plan.Refuse.class::isInstance)
+                .orElseGet(() ->
+                        RecoverRule.restartDocker(world, Reason.OVERLAY_PARTITIONED, RequiredPolicy.AT_LEAST_MANUAL));
     }
 
     @Override
