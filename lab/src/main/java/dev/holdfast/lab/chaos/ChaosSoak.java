@@ -52,6 +52,9 @@ public final class ChaosSoak implements Callable<Integer> {
             description = "Wait for the alerts to be resolved only after the last episode")
     private boolean backToBack;
 
+    @CommandLine.Option(names = "--tidy", description = "Leave out the broken services, cron job and retired node")
+    private boolean tidy;
+
     @CommandLine.Option(names = "--hold", description = "keep the hosts after a failure, to try a remedy")
     private boolean hold;
 
@@ -124,7 +127,7 @@ public final class ChaosSoak implements Callable<Integer> {
 
     /** One cluster lives until an episode fails, because Docker's state carries faults from one episode into the next. */
     private void runUntilFailure(Lab lab, List<List<Step>> episodes) {
-        ChaosCluster cluster = new ChaosCluster(lab, createTestbed(lab), /* untidy= */ true);
+        ChaosCluster cluster = new ChaosCluster(lab, createTestbed(lab), /* untidy= */ !tidy);
         Checker checker = new Checker(cluster);
         if (unpinned || tool == FailoverTool.HOLDFAST) {
             cluster.untieRedis();
@@ -133,7 +136,9 @@ public final class ChaosSoak implements Callable<Integer> {
             }
             checker.awaitHealthy();
         }
-        cluster.leftovers.addJob();
+        if (!tidy) {
+            cluster.leftovers.addJob();
+        }
         System.out.printf(
                 "A new cluster with Docker %s, in %s%n", cluster.engine("h1").version(), lab.folder());
         Nemesis nemesis = new Nemesis(cluster, checker);
