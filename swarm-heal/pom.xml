@@ -9,12 +9,12 @@
     <version>1.0.0-rc.1</version>
   </parent>
   <artifactId>swarm-heal</artifactId>
-  <name>Holdfast: Swarm healing</name>
+  <name>Holdfast: Swarm self-healing</name>
 
   <properties>
-    <!-- The simulations run long enough for the optimizing compiler. -->
+    <!-- The simulations run long enough to benefit from the optimizing JIT compiler. -->
     <holdfast.tests.compiler>-XX:+TieredCompilation</holdfast.tests.compiler>
-    <!-- One JVM compiles the healer once, and leaves a core to the modules that others wait for. -->
+    <!-- A single test JVM warms up only once, and leaves a core free for other modules. -->
     <holdfast.tests.jvms>1</holdfast.tests.jvms>
   </properties>
 
@@ -31,7 +31,7 @@
       <groupId>com.github.docker-java</groupId>
       <artifactId>docker-java-transport-httpclient5</artifactId>
       <exclusions>
-        <!-- For Windows and for Java before 16: a Unix socket is the JDK's now. -->
+        <!-- JNA is only needed on Windows and before Java 16, which added Unix sockets. -->
         <exclusion>
           <groupId>net.java.dev.jna</groupId>
           <artifactId>jna</artifactId>
@@ -50,7 +50,7 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-    <!-- For the compiler alone: docker-java's transport carries these annotations, and javac warns if it cannot read them. -->
+    <!-- Compile time only: docker-java's transport uses these annotations, and javac warns without them. -->
     <dependency>
       <groupId>org.immutables</groupId>
       <artifactId>value-annotations</artifactId>

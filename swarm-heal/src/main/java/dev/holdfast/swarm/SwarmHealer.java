@@ -18,7 +18,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The entry point of Swarm healing: runs the {@link Reconciler} on a background thread until it is closed. */
+/** The entry point of self-healing: runs the {@link Reconciler} on a background thread until it is closed. */
 public final class SwarmHealer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);

@@ -19,7 +19,7 @@ public final class GoldenFiles {
 
     private GoldenFiles() {}
 
-    /** Returns the golden files as a state folder, for reading them with the production code. */
+    /** Returns the golden files as a state directory, for reading them with the production code. */
     public static StateFolder folder() {
         return StateFolder.in(DIRECTORY);
     }

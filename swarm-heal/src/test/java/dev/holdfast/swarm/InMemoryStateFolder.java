@@ -14,7 +14,7 @@ public final class InMemoryStateFolder implements StateFolder {
     private final Map<String, ByteArrayOutputStream> files = new HashMap<>();
     private final Sync sync;
 
-    /** Creates a folder whose writes succeed immediately. */
+    /** Creates a store whose writes succeed immediately. */
     public InMemoryStateFolder() {
         this(() -> {});
     }
@@ -25,7 +25,7 @@ public final class InMemoryStateFolder implements StateFolder {
         void run() throws IOException;
     }
 
-    /** Creates a folder that calls {@code sync} after each write. */
+    /** Creates a store that calls {@code sync} after each write. */
     public InMemoryStateFolder(Sync sync) {
         this.sync = sync;
     }

@@ -28,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that healing works with 5,000 running tasks. A stub HTTP server plays Docker, so the test covers JSON
- * parsing, the state files and the decision to force a new cluster. All tasks run on manager m2, which is then
+ * Tests that self-healing works with 5,000 running tasks. A stub HTTP server stands in for Docker, so the test covers
+ * JSON parsing, the state files and the decision to force a new cluster. All tasks run on manager m2, which is then
  * lost.
  */
 @Timeout(120)
@@ -73,7 +73,7 @@ class LargeSwarmTest {
             2,          5
             5000,       1
             """)
-    void healsPromptlyWhenServicesAreDown(int services, int tasksPerSlot, @TempDir Path stateDirectory) {
+    void recoversPromptlyWhenServicesAreDown(int services, int tasksPerSlot, @TempDir Path stateDirectory) {
         serveJsonArray("/services", services, i -> """
             {"ID":"%025d","Spec":{"Name":"shop_%1$d","Mode":{"Replicated":{"Replicas":%d}},"TaskTemplate":{"ContainerSpec":{"Image":"web:1"}}}}""".formatted(i, RUNNING_TASKS / services));
         serveJsonArray("/tasks", RUNNING_TASKS * tasksPerSlot, i -> task(i, services));

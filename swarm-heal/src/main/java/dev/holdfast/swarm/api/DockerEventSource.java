@@ -3,10 +3,7 @@ package dev.holdfast.swarm.api;
 import dev.holdfast.swarm.core.world.Query;
 import java.util.function.Consumer;
 
-/**
- * Docker's event stream, which lets the healer poll right after a change instead of waiting for the next
- * interval.
- */
+/** Docker's event stream, which lets the agent poll right after a change instead of waiting for the next interval. */
 public interface DockerEventSource {
 
     /**

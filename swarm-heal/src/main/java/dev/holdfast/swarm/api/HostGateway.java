@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The operations on this host that healing needs besides the Docker API: processes, TCP connections and network
+ * The operations on this host that self-healing needs besides the Docker API: processes, TCP connections and network
  * interfaces. Methods may block, but always time out.
  */
 public interface HostGateway {
@@ -26,15 +26,16 @@ public interface HostGateway {
     ApiReply<String> resetStalledConnections(Endpoint manager);
 
     /**
-     * Returns whether connections to a published port of this host end at the socket with which Docker reserves it.
+     * Returns whether connections to a published port of this host end up at the <em>placeholder</em>, the socket that
+     * Docker opens only to reserve the port. That happens when Docker's firewall rules are missing.
      *
-     * @param inMesh whether the port is in the ingress mesh, and not in host mode
+     * @param inMesh true for a port of the ingress routing mesh, and false for a port that is published in host mode
      */
     default boolean endsAtPlaceholder(Endpoint local, boolean inMesh) {
         return false;
     }
 
-    /** Exchanges test packets of the overlay networks with another agent, at its address in the Swarm. */
+    /** Tests the overlay network by exchanging packets with another agent at its node's Swarm address. */
     default OverlayOutcome probeOverlay(String agent, String address) {
         return OverlayOutcome.UNTESTED;
     }
@@ -55,7 +56,7 @@ public interface HostGateway {
         /** Waits until the process is ready. Throws if it fails to start or takes over a minute. */
         default void awaitReady() throws IOException {}
 
-        /** Hands the pins to the process, immediately before the force is sent. Throws if the process has exited. */
+        /** Hands the pins to the process, immediately before the agent forces. Throws if the process has exited. */
         void arm(List<Operation.ServicePin> pins);
 
         /** Stops the process unless it is armed. An armed process exits by itself. */

@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.world.KnownPeers;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The healer's access to the other agents of the cluster. Implementations must be thread-safe. */
+/** Access to the other agents of the cluster. Implementations must be thread-safe. */
 public interface Peers {
 
     /** Returns the known agents and their latest reports, without blocking. */

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The Docker operations on services, tasks and containers that healing uses. Methods block until Docker responds
+ * The Docker operations on services, tasks and containers for self-healing. Methods block until Docker responds
  * or times out, and return failures instead of throwing them. A method that "requires a leader" succeeds only on
  * a manager of a Swarm that has one.
  */
@@ -30,14 +30,14 @@ public interface ServiceGateway {
     /** Lists all services. Requires a leader. */
     ApiReply<List<SwarmService>> listServices();
 
-    /** Lists the local containers that claim a virtual address by label. */
+    /** Lists the local containers that claim a service VIP with a label. */
     default ApiReply<List<Claimant>> listClaimants() {
         return new ApiReply.Ok<>(List.of());
     }
 
     /**
-     * Pins a service to one host by adding a placement constraint and the label {@value SwarmService#PIN_LABEL}. A task on
-     * that host keeps running.
+     * Pins a service to one host by adding a placement constraint and the label {@value SwarmService#PIN_LABEL}. A task
+     * on that host keeps running.
      */
     @Mutating
     ApiReply<String> pin(String serviceId, String host);
@@ -74,7 +74,10 @@ public interface ServiceGateway {
      */
     ApiReply<Set<String>> listGossipPeers();
 
-    /** Lists the settings of the overlay networks. A manager needs a leader, and a worker lists only those that it uses. */
+    /**
+     * Lists the settings of the overlay networks. A manager requires a leader for this, and a worker lists only the
+     * networks that it uses.
+     */
     default ApiReply<List<OverlayNetwork>> listOverlayNetworks() {
         return new ApiReply.Ok<>(List.of());
     }
@@ -104,12 +107,15 @@ public interface ServiceGateway {
     ApiReply<String> forceUpdate(String serviceId);
 
     /**
-     * Finds the task containers that were created since the given time, and started while their predecessors still had
-     * the same local data. Returns the time of the latest such start, by service id.
+     * Finds the task containers that were created since the given time, and that started while their predecessors were
+     * still using the same local data. Returns the time of the latest such start for each shared volume.
      */
     ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant since);
 
-    /** Lists the ids of the node's tasks that Swarm would not replace in an update of their service. Needs a leader. */
+    /**
+     * Lists the IDs of the node's tasks that match their service's current spec, so that an update would not replace
+     * them. Requires a leader.
+     */
     ApiReply<Set<String>> listUpToDateTasks(String nodeId);
 
     /** Adds or removes {@link SwarmService#REQUEUE_CONSTRAINT}. */

@@ -16,9 +16,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The Docker operations on the Swarm's membership and stored objects that healing uses. Methods block. Each
- * request to Docker times out after 60 seconds, and a method may send several. A response does not prove that a
- * change did or did not happen, so callers read the state again. Failure messages never contain a join token.
+ * The Docker operations on the Swarm's membership and stored objects that self-healing uses. Methods block. Each
+ * request to Docker times out after 60 seconds, and a method may send several. A response does not prove that a change
+ * did or did not happen, so callers read the state again. Failure messages never contain a join token.
  */
 public interface SwarmAdministration {
 
@@ -59,7 +59,7 @@ public interface SwarmAdministration {
      * The parameters of {@code docker swarm join}.
      *
      * @param managers the managers to try; at least one
-     * @param advertise an address of this host that is not a virtual address
+     * @param advertise an address of this host that is not a VIP
      * @param port the Raft port to use if this node becomes a manager, 1 to 65535
      * @param availability the new node's availability; Docker's default is active
      * @param addresses the address options that the node had before it left

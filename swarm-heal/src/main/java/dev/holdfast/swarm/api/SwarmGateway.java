@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.cluster.ForceRequest;
 import java.util.Optional;
 
 /**
- * The Docker operations with which healing detects a lost quorum and forces a new cluster. Methods may block.
+ * The Docker operations with which the agent detects a lost quorum and forces a new cluster. Methods may block.
  * Requests to Docker time out, but access to the files in Docker's data root can hang as long as the disk does.
  */
 public interface SwarmGateway {
@@ -18,7 +18,8 @@ public interface SwarmGateway {
      * Runs {@code docker swarm init --force-new-cluster}. This node becomes the only manager of its cluster, and
      * keeps the services, secrets and nodes.
      *
-     * <p>Docker can report an error although the force succeeded, so callers must poll the state afterwards.
+     * <p>Docker can report an error although it has formed the new cluster, because {@code Cluster.Init} in Moby
+     * updates the cluster's settings as a last step. Callers must therefore poll the state afterward.
      */
     @Mutating
     ApiReply<String> forceNewCluster(ForceRequest request);

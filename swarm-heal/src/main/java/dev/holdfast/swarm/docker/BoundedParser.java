@@ -118,7 +118,7 @@ final class BoundedParser extends JsonParserDelegate {
 
     /**
      * Truncates the strings in a JSON text before Jackson reads them. Jackson itself can only reject a long string,
-     * and cannot continue afterwards.
+     * and cannot continue afterward.
      */
     private static final class TruncatingReader extends Reader {
         private final Reader in;

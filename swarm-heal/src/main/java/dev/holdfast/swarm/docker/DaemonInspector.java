@@ -13,8 +13,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Reads the {@link DaemonInfo}. Before Holdfast restarts Docker, it checks {@code daemon.json}, because a restart
- * applies every edit since the last start and a bad edit would leave Docker down.
+ * Reads the {@link DaemonInfo}, which includes any reason not to restart Docker. A restart applies every edit to
+ * {@code daemon.json} since the last start, so a bad edit would leave Docker down. The settings that conflict with
+ * Swarm mode are those that {@code Config.IsSwarmCompatible} in Moby rejects.
  */
 final class DaemonInspector {
     private DaemonInspector() {}
@@ -28,12 +29,15 @@ final class DaemonInspector {
         return readRunId(api)
                 .flatMap(runId -> readVersion(api).flatMap(version -> {
                     Optional<String> startError = settingsFile.flatMap(file -> findStartError(file, version));
-                    return checkAgentReturns(api).map(obstacle -> new DaemonInfo(runId, startError.or(() -> obstacle)));
+                    return checkAgentSurvivesRestart(api).map(obstacle -> new DaemonInfo(runId, startError.or(() -> obstacle)));
                 }));
     }
 
-    /** A restart stops the agent's container. If that stayed stopped, nobody would end the drain of this node. */
-    private static ApiReply<Optional<String>> checkAgentReturns(DockerApi api) {
+    /**
+     * Returns the reason, if any, why the agent would not come back after a restart of Docker. The restart stops the
+     * agent's container, and if the container stayed stopped, this node could remain drained.
+     */
+    private static ApiReply<Optional<String>> checkAgentSurvivesRestart(DockerApi api) {
         if (!OwnContainer.exists()) {
             return new ApiReply.Ok<>(Optional.empty());
         }
@@ -49,8 +53,8 @@ final class DaemonInspector {
     }
 
     /**
-     * Returns the id of the default bridge network, which the daemon recreates at each start. The API reports no
-     * start time.
+     * Identifies the current run of the daemon. The API reports no start time, so this returns the ID of the default
+     * bridge network, which the daemon recreates at each start.
      */
     private static ApiReply<Optional<String>> readRunId(DockerApi api) {
         ApiReply<JsonNode> reply = api.get("/networks/bridge", JsonNode.class);

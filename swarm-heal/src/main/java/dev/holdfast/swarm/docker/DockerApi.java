@@ -39,7 +39,10 @@ import java.util.function.Function;
  */
 record DockerApi(DockerConnection client, Duration timeout) {
 
-    /** The default timeout. It exceeds Docker's internal 20 seconds, so that Docker's own error arrives first. */
+    /**
+     * The default timeout. It exceeds Docker's internal 20 seconds ({@code swarmRequestTimeout} in Moby), so that
+     * Docker's own error arrives first.
+     */
     static final Duration READ_TIMEOUT = Duration.ofSeconds(28);
 
     /** How often an update is tried in a row while other writers keep changing the object. */
@@ -154,8 +157,9 @@ record DockerApi(DockerConnection client, Duration timeout) {
     }
 
     /**
-     * Swarm changes an object's version whenever it writes the object, for example with each change of a node's status.
-     * Conflicts are therefore most likely just when a pause or a pin is urgent, and a backoff would outlast the danger.
+     * Updates the object, and retries immediately after a version conflict. Swarm changes an object's version with
+     * every write, including each change of a node's status. Conflicts are therefore most likely just when a pause or a
+     * pin is urgent, and with a backoff the update would come too late.
      */
     private ApiReply<String> updateWithOptions(
             String path, String options, boolean always, Consumer<ObjectNode> change) {
@@ -166,7 +170,10 @@ record DockerApi(DockerConnection client, Duration timeout) {
         return reply;
     }
 
-    /** Docker has no status code for a version conflict, so only the message identifies it. */
+    /**
+     * Docker has no status code for a version conflict, so only the text of SwarmKit's {@code ErrSequenceConflict}
+     * identifies it.
+     */
     private static boolean isVersionConflict(ApiReply<String> reply) {
         return reply instanceof ApiReply.Refused<String> refused
                 && refused.message().contains("update out of sequence");

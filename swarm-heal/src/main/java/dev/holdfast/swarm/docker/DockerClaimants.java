@@ -10,7 +10,7 @@ import com.github.dockerjava.api.model.ContainerPort;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Claimant;
-import dev.holdfast.swarm.docker.DockerJson.LabelledContainer;
+import dev.holdfast.swarm.docker.DockerJson.LabeledContainer;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,8 +22,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reads the {@link Claimant}s: the local containers that claim a virtual address by label. This works with or
- * without a Swarm.
+ * Reads the {@link Claimant}s: the local containers that claim a service VIP with a label. This works with or without a
+ * Swarm.
  */
 final class DockerClaimants {
     /** The numbers of SIGINT, SIGQUIT, SIGKILL and SIGTERM, which always count as a request to stop. */
@@ -44,7 +44,7 @@ final class DockerClaimants {
 
     static ApiReply<List<Claimant>> read(DockerApi api) {
         String path = "/containers/json" + DockerApi.filter("label", Claimant.LABEL);
-        return api.list(path, LabelledContainer.class, container -> container).map(containers -> {
+        return api.list(path, LabeledContainer.class, container -> container).map(containers -> {
             Map<String, String> signals = containers.isEmpty() ? Map.of() : readLastSignals(api);
             return containers.stream()
                     .map(container -> toClaimant(api, container, signals))
@@ -83,7 +83,7 @@ final class DockerClaimants {
         return signal.equals(AMBIGUOUS_SIGNALS.getOrDefault(configured, configured));
     }
 
-    private static Claimant toClaimant(DockerApi api, LabelledContainer container, Map<String, String> signals) {
+    private static Claimant toClaimant(DockerApi api, LabeledContainer container, Map<String, String> signals) {
         Map<String, String> labels = orEmpty(container.getLabels());
         // Strip the registry, the namespace, and the tag or digest.
         String image = text(container.getImage()).replaceFirst("^.*/", "").replaceFirst("[:@].*", "");
@@ -101,7 +101,7 @@ final class DockerClaimants {
                 bindings);
     }
 
-    private static Claimant.State readState(DockerApi api, LabelledContainer container, Map<String, String> signals) {
+    private static Claimant.State readState(DockerApi api, LabeledContainer container, Map<String, String> signals) {
         if (!"running".equals(container.getState())) {
             return Claimant.State.DOWN;
         }
@@ -109,7 +109,7 @@ final class DockerClaimants {
         if (signals.containsKey(id) && isStopSignal(api, id, signals.get(id))) {
             return Claimant.State.STOPPING;
         }
-        // Before API 1.52, the list has the health only in this text.
+        // Before API version 1.52, the container list reports the health only as part of the status text.
         String status = text(container.getStatus());
         if (status.contains("unhealthy")) {
             return Claimant.State.UNHEALTHY;
@@ -121,7 +121,7 @@ final class DockerClaimants {
      * Returns whether the label comes from the image. Docker merges image labels into the container's, so this
      * inspects the image.
      */
-    private static boolean isLabelFromImage(DockerApi api, LabelledContainer container, String label) {
+    private static boolean isLabelFromImage(DockerApi api, LabeledContainer container, String label) {
         ApiReply<JsonNode> reply = api.get("/images/" + text(container.getImageId()) + "/json", JsonNode.class);
         if (label.isEmpty() || !(reply instanceof ApiReply.Ok<JsonNode>(JsonNode image))) {
             return false;
@@ -133,7 +133,7 @@ final class DockerClaimants {
      * Returns whether clients can reach the container only through its own port bindings, and not through the host's
      * network, the routing mesh or another container.
      */
-    private static boolean isReachableOnlyByBindings(DockerApi api, LabelledContainer container) {
+    private static boolean isReachableOnlyByBindings(DockerApi api, LabeledContainer container) {
         ContainerNetworkSettings settings = container.getNetworkSettings();
         Map<String, ContainerNetwork> networks = settings == null ? Map.of() : orEmpty(settings.getNetworks());
         // A container without networks shares those of another container, which may publish its ports.
@@ -150,7 +150,7 @@ final class DockerClaimants {
                 && found.ingress();
     }
 
-    private static List<Claimant.Binding> bindings(LabelledContainer container) {
+    private static List<Claimant.Binding> bindings(LabeledContainer container) {
         List<Claimant.Binding> bindings = new ArrayList<>();
         for (ContainerPort port : orEmpty(container.getPorts())) {
             Optional<InetAddress> host = AdvertiseAddress.parseLiteral(text(port.getIp()));

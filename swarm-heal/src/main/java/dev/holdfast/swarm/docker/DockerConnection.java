@@ -87,7 +87,8 @@ public final class DockerConnection {
     private DockerHttpClient createTransport() {
         return new ApacheDockerHttpClient.Builder()
                 .dockerHost(dockerHost)
-                // No call waits for another. The callers are few, and each makes one call at a time.
+                // The pool is unlimited, so that no request waits for another. There are few callers, and each makes
+                // one request at a time.
                 .maxConnections(Integer.MAX_VALUE)
                 .connectionTimeout(CONNECT_TIMEOUT)
                 // Without an SSL context, the client loads all system certificates. A Unix socket needs none, so it
@@ -160,8 +161,8 @@ public final class DockerConnection {
             request.putHeader("Content-Type", "application/json");
         }
         // After a 503, the HTTP client repeats a request unless its body is a stream, which it cannot replay. So
-        // changes are sent with a streamed body, even an empty one. Only the request that starts a container
-        // rejects such a body, and that request is idempotent.
+        // changes are sent with a streamed body, even an empty one. The exception is starting a container, where Docker
+        // rejects such a body (postContainersStart in Moby). That request is safe to repeat.
         if (!method.equals("GET") && !path.matches("/containers/[^/]+/start")) {
             String text = body.map(JsonNode::toString).orElse("");
             request.body(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));

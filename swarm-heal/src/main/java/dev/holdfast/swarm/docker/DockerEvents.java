@@ -26,7 +26,7 @@ public record DockerEvents(DockerConnection client) implements DockerEventSource
     /** The stream is reopened after this time, because a TCP connection can break without an error. */
     private static final Duration MAX_STREAM_DURATION = Duration.ofMinutes(10);
 
-    /** Short, because an address may be waiting for a container that starts with Docker. */
+    /** Kept short, because a service VIP may be waiting for a container that starts together with Docker. */
     private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(2);
 
     private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(500);

@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /**
  * Reads the {@link SwarmInventory}: the objects that users have created or changed, each with a fingerprint (a hash of
- * its spec). When a Swarm has split in two, Holdfast compares the inventories of both sides.
+ * its spec). After a split-brain, Holdfast compares the inventories of both sides.
  */
 record DockerInventory(DockerApi api) {
 
@@ -89,7 +89,7 @@ record DockerInventory(DockerApi api) {
         if (kind == Kind.NODE && hasDefaultSettings(spec)) {
             return Optional.empty();
         }
-        // Only a node has a host, after which it is named.
+        // Nodes are named after their host. All other objects have a name in their spec.
         String name = object.host() != null ? text(object.host().name()) : text(spec, "Name");
         return Optional.of(new Item(kind.label, text(object.id()), name, DockerSpecs.fingerprint(spec)));
     }

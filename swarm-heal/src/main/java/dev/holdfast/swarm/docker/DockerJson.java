@@ -80,7 +80,7 @@ final class DockerJson {
             entry(TaskSpec.class, Set.of("ContainerSpec", "Resources", "RestartPolicy", "Placement", "ForceUpdate")),
             entry(ContainerSpec.class, Set.of("Image", "Labels", "Mounts")),
             entry(
-                    LabelledContainer.class,
+                    LabeledContainer.class,
                     Set.of("Id", "State", "Status", "Labels", "Image", "ImageID", "Ports", "NetworkSettings")),
             entry(SwarmSpec.class, Set.of()),
             entry(SwarmNodeEngineDescription.class, Set.of("Labels")),
@@ -126,10 +126,10 @@ final class DockerJson {
     }
 
     /**
-     * A container that claims a virtual address. The subclass exists to bind more {@link #FIELDS}, notably the
-     * ports, which can number thousands.
+     * A container that claims a service VIP. The subclass exists so that more {@link #FIELDS} can be bound for these
+     * containers alone, notably the ports, of which there can be thousands.
      */
-    static final class LabelledContainer extends Container {
+    static final class LabeledContainer extends Container {
         private static final long serialVersionUID = 1L;
     }
 
@@ -256,7 +256,7 @@ final class DockerJson {
                 .orElse(fallback);
     }
 
-    /** Returns Docker's name for an enum constant, or "unknown" if docker-java did not recognise the value. */
+    /** Returns Docker's name for an enum constant, or "unknown" if docker-java did not recognize the value. */
     static String name(Optional<? extends Enum<?>> constant) {
         return constant.map(known -> known.name().toLowerCase(Locale.ROOT).intern())
                 .orElse("unknown");

@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Preserves a node's {@code --listen-addr} and {@code --data-path-addr} across a forced init or a rejoin. Docker
- * resets options that the request omits and does not report them in its API, so they are read from its state
- * file.
+ * Preserves a node's {@code --listen-addr} and {@code --data-path-addr} across a forced recovery or a rejoin. Docker
+ * resets the options that the request omits (see {@code Cluster.Init} in Moby) and does not report them in its API, so
+ * they are read from its state file.
  *
  * @param previous the options that the node has used until now
  */
@@ -50,8 +50,8 @@ record DockerNodeAddresses(NodeAddresses previous) {
                 .createObjectNode()
                 .put("ListenAddr", new Endpoint(listenAddress(advertised).getHostAddress(), port).toString())
                 .put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
-        // Unless the node has moved, keep even a data path address that no interface has right now.
-        // Its link may lead to a failed host, or its VPN may not be up yet.
+        // Unless the node's advertised address has changed, keep the data path address even if no interface has it
+        // right now. Its link may lead to a failed host, or its VPN may not be up yet.
         Optional<InetAddress> dataPath = parseAddress(previous.dataPath());
         if (dataPath.isPresent() && (isAdvertiseUnchanged(advertised) || isLocal(dataPath.get()))) {
             body.put("DataPathAddr", previous.dataPath().orElseThrow());

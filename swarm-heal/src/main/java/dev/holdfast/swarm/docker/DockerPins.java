@@ -24,7 +24,8 @@ final class DockerPins {
     /**
      * Swarm treats adding a pin as a service update, and two update settings would defeat the pin. With
      * {@code start-first}, an unpinned pending task may start on any host until a pinned task runs. With
-     * {@code rollback}, the first failed task would remove the pin.
+     * {@code rollback}, the first failed task would remove the pin. See {@code Updater.updateTask} and
+     * {@code Updater.Run} in SwarmKit.
      */
     private static final List<UpdateOverride> OVERRIDES_WHILE_PINNED = List.of(
             new UpdateOverride("Order", "start-first", "stop-first"),

@@ -55,7 +55,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     private static final Duration KEEP_VOLUMES_TIMEOUT = Duration.ofSeconds(5);
 
     private final DockerApi api;
-    /** Set for good once the full task list was too large to read. From then on, ended tasks are omitted. */
+    /** Set permanently once the full task list was too large to read. From then on, ended tasks are omitted. */
     private volatile boolean taskHistoryTooLarge;
 
     /**
@@ -102,7 +102,12 @@ public final class DockerServiceGateway implements ServiceGateway {
         return tasks;
     }
 
-    /** The filter is the one with which Docker's CLI shows the progress of an update. It applies SwarmKit's {@code IsTaskDirty}. */
+    /**
+     * {@inheritDoc}
+     *
+     * <p>This uses the internal filter {@code _up-to-date}, with which Docker's CLI shows the progress of an update.
+     * SwarmKit's {@code ListTasks} implements it with {@code IsTaskDirty}.
+     */
     @Override
     public ApiReply<Set<String>> listUpToDateTasks(String nodeId) {
         String path = "/tasks"

@@ -25,8 +25,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Reads the specs of all Swarm objects in a normalised form, with names instead of ids and without Holdfast's
- * own edits. Comparing the specs from before and after a forced new cluster shows which changes were lost.
+ * Reads the specs of all Swarm objects in a normalized form, with names instead of IDs and without Holdfast's own
+ * edits. Comparing the specs from before and after a forced recovery shows which changes were lost.
  */
 record DockerSpecs(DockerApi api) {
     private static final int FINGERPRINT_LENGTH = 16;

@@ -36,8 +36,8 @@ import java.util.function.Consumer;
 public final class DockerSwarmAdministration implements SwarmAdministration {
 
     /**
-     * The timeout is long because Docker tries a join for 20 seconds before it responds, and then continues in the
-     * background.
+     * The timeout is long because Docker tries to join for 20 seconds before it responds, and then continues in the
+     * background (see {@code Cluster.Join} in Moby).
      */
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -152,7 +152,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
      * {@inheritDoc}
      *
      * <p>A restarted manager skips the election timeout only if its log after the last snapshot is short but not
-     * empty (see {@code campaignWhenAble} in swarmkit). Docker has no API for taking a snapshot, so this method
+     * empty (see {@code campaignWhenAble} in SwarmKit). Docker has no API for taking a snapshot, so this method
      * briefly sets the snapshot interval to 1. A label stores the original interval in case the agent crashes.
      */
     @Override
@@ -182,7 +182,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         }
     }
 
-    /** Undoes a drain or pause by Holdfast. Another availability that an operator has chosen since then stays. */
+    /** Undoes a drain or pause by Holdfast. If an operator has changed the availability since, that change is kept. */
     static void uncordon(ObjectNode spec) {
         CORDON_LABELS.forEach((availability, label) -> {
             if (spec.path("Labels") instanceof ObjectNode labels

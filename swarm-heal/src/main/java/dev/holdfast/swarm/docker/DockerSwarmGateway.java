@@ -51,7 +51,10 @@ public final class DockerSwarmGateway implements SwarmGateway {
     /** Forcing a new cluster takes about 9 seconds, but much longer if Docker runs into its internal timeouts. */
     private static final Duration FORCE_TIMEOUT = Duration.ofSeconds(90);
 
-    /** The check is part of a forecast, which another agent expects within about two seconds. */
+    /**
+     * Kept short because the check is part of a {@code whatif} forecast, which another agent expects within about two
+     * seconds.
+     */
     private static final Duration WRITE_CHECK_TIMEOUT = Duration.ofSeconds(1);
 
     private final DockerApi pollApi;
@@ -63,7 +66,9 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private volatile Optional<String> dataRoot = Optional.empty();
     /** The {@code live-restore} setting as last reported by a poll. */
     private volatile boolean liveRestore;
-    /** The address options of the last force. A retry uses them if Docker's state file is no longer readable. */
+    /**
+     * The address options of the last forced recovery. A retry uses them if Docker's state file is no longer readable.
+     */
     private volatile NodeAddresses lastForceAddresses = NodeAddresses.DEFAULTS;
 
     /** Creates a gateway without detection of a stale leader. */
@@ -183,7 +188,8 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     /**
      * Creates the request body, which repeats the current settings because Docker resets omitted ones. A reset
-     * {@code ForceRotate} counter would rotate the CA, which changes the join tokens and locks out absent managers.
+     * {@code ForceRotate} counter would rotate the CA (see {@code validateCAConfig} in SwarmKit), which changes the
+     * join tokens and locks out absent managers.
      */
     private ObjectNode forceBody(ForceRequest request) {
         ObjectNode body = new DockerNodeAddresses(lastForceAddresses)
@@ -242,7 +248,8 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     /**
      * Marks a dead manager as unreachable if another manager has taken over its address. The leader wrongly reports
-     * such a manager as reachable.
+     * such a manager as reachable, because SwarmKit's {@code GetMemberlist} only checks whether the connection to the
+     * manager's address is active.
      */
     private static SwarmNode correctReachability(SwarmNode node, List<SwarmNode> nodes) {
         Optional<Endpoint> endpoint = node.raftEndpoint();
@@ -269,14 +276,15 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 Optional.ofNullable(node.getManagerStatus()).map(raft -> toManager(raft, id, hostname, address));
         Set<String> labels = new HashSet<>(
                 spec.map(SwarmNodeSpec::getLabels).orElse(Map.of()).keySet());
-        // Hide Holdfast's own drain or pause, so that it neither moves the virtual address nor looks like the
-        // operator's choice.
+        // Hide Holdfast's own drain or pause, so that it neither causes a VIP failover nor looks like the operator's
+        // choice.
         Availability availability = toEnum(spec.map(SwarmNodeSpec::getAvailability), Availability.UNKNOWN);
         boolean drainedByHoldfast = labels.remove(SwarmNode.DRAINED) && availability == Availability.DRAIN;
         boolean pausedByHoldfast = labels.remove(SwarmNode.PAUSED) && availability == Availability.PAUSE;
-        // If an operator makes an absent node active, the label stays but guards nothing, and a new pause is due.
+        // If an operator reactivates a node that is Down, Holdfast's label remains although the node is no longer
+        // paused or drained. Ignore the label in that case, so that the node is paused again.
         NodeState state = toEnum(status.map(SwarmNodeStatus::getState), NodeState.UNKNOWN);
-        boolean activeWhileAway = availability == Availability.ACTIVE && state == NodeState.DOWN;
+        boolean activeWhileDown = availability == Availability.ACTIVE && state == NodeState.DOWN;
         return new SwarmNode(
                 id,
                 hostname,
@@ -288,7 +296,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 Set.copyOf(labels),
                 manager,
                 DockerPlacements.toTraits(
-                        node, activeWhileAway ? Set.of(SwarmNode.DRAINED, SwarmNode.PAUSED) : Set.of()));
+                        node, activeWhileDown ? Set.of(SwarmNode.DRAINED, SwarmNode.PAUSED) : Set.of()));
     }
 
     private static Manager toManager(

@@ -45,9 +45,9 @@ final class DockerTasks {
     }
 
     /**
-     * Caps each task's timestamp so that it precedes the next task in the same slot. A restarted node reports its
-     * ended tasks again, with new timestamps and in any order. Without the cap, a task that was replaced long ago
-     * could look like the slot's latest one. Returns the newest task first.
+     * Caps each task's timestamp so that it precedes the next task in the same slot. A restarted node reports its ended
+     * tasks again, with new timestamps and in any order (observed on Docker 20.10.24). Without the cap, a task that was
+     * replaced long ago could look like the slot's latest one. Returns the newest task first.
      */
     static List<SwarmTask> withOrderedTimestamps(List<ListedTask> list) {
         List<ListedTask> newestFirst = new ArrayList<>(list);

@@ -13,7 +13,10 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The Docker requests of {@code holdfast pin}. The healing loop makes none of them. */
+/**
+ * Sends the Docker requests for {@code holdfast pin}, with which an operator permanently pins a service to the host
+ * that has its data. The temporary pins of a recovery are added by {@link DockerServiceGateway} instead.
+ */
 public final class DockerUserPins {
     private static final Logger LOG = LoggerFactory.getLogger(DockerUserPins.class);
     private static final String STACK_LABEL = "com.docker.stack.namespace";
@@ -44,12 +47,18 @@ public final class DockerUserPins {
                 update != null && update.getOrder() == UpdateOrder.START_FIRST);
     }
 
-    /** Adds a constraint, and marks a stack's service with {@value SwarmService#UNSAVED_LABEL}. Requires a leader. */
+    /**
+     * Adds a placement constraint to a service. If the service belongs to a stack, it also gets the label
+     * {@value SwarmService#UNSAVED_LABEL}, as a reminder that the stack file lacks the constraint. Requires a leader.
+     */
     public ApiReply<String> addConstraint(String serviceId, String constraint, String ownNodeId) {
         ApiReply<String> reply = api.updateService(serviceId, spec -> addConstraint(spec, constraint));
         if (reply instanceof ApiReply.Ok<String>) {
-            // Raft saves that an entry is committed only with the next one, so a force after a power cut drops the
-            // last. Rewriting a node restarts no task and, unlike a service, costs no rollback.
+            // Raft only records on disk that an entry is committed when it writes the next entry, and forcing a new
+            // cluster discards uncommitted entries (loadAndStart in SwarmKit). A forced recovery after a power failure
+            // would therefore drop the pin, unless another write follows it. We rewrite the node because that restarts
+            // no task and, unlike rewriting a service, does not overwrite the spec that docker service rollback
+            // restores.
             ApiReply<String> nextWrite = api.rewrite("/nodes/" + ownNodeId);
             if (!(nextWrite instanceof ApiReply.Ok<String>)) {
                 LOG.warn(
@@ -61,7 +70,8 @@ public final class DockerUserPins {
     }
 
     static void addConstraint(ObjectNode spec, String constraint) {
-        // If the label of a heal's pin stayed, the recovery would take this constraint for its own and remove it.
+        // Remove any temporary pin first. If its label remained, the recovery would mistake the new constraint for its
+        // own and remove it.
         DockerPins.removePin(spec);
         spec.withArray("/TaskTemplate/Placement/Constraints")
                 .removeIf(existing -> existing.asText().equals(constraint))

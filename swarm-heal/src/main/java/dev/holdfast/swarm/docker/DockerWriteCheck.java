@@ -15,7 +15,7 @@ import java.util.Set;
  *
  * <p>The daemon's HTTP router answers the three Swarm requests with 400 before it passes anything to the Swarm, so the
  * answer is the same on a manager, on a worker and outside a Swarm. Each of them is invalid in two independent ways:
- * the version is not a number, and the name in the body is not a string (see {@code cluster_routes.go} in moby). The
+ * the version is not a number, and the name in the body is not a string (see {@code cluster_routes.go} in Moby). The
  * container request gets 404, because neither the name nor the ID of a container can start with an underscore.
  */
 public final class DockerWriteCheck {

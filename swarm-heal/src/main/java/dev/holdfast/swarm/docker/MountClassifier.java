@@ -28,9 +28,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines the {@link DataLocation} of a service or container from its mounts, so that healing does not move a
- * task away from its data. Named volumes and writable bind mounts count as data, and data is local unless it is
- * known to be on shared storage. An instance caches this host's volumes, so create a new one for each listing.
+ * Determines the {@link DataLocation} of a service or container from its mounts, so that a recovery does not move a
+ * task away from its data. Named volumes and writable bind mounts count as data, and data is local unless it is known
+ * to be on shared storage. An instance caches this host's volumes, so create a new one for each listing.
  */
 final class MountClassifier {
 
@@ -46,8 +46,11 @@ final class MountClassifier {
             "/etc/(localtime|timezone|hostname|hosts|resolv\\.conf|machine-id|os-release|passwd|group)",
             "/(tmp|etc/ssl/certs|var/lib/docker|var/lib/docker/volumes)?/?"));
 
-    /** Containers share sockets through mounts at these paths, for example a reverse proxy with its Docker socket proxy. */
-    private static final Pattern RUNTIME_FOLDER = Pattern.compile("/(var/)?run(?!/media|/mount|/secrets)(/.*)?");
+    /**
+     * Matches the runtime directories in which containers share sockets, for example a reverse proxy with its Docker
+     * socket proxy. Mounts at these paths hold no data.
+     */
+    private static final Pattern RUNTIME_DIRECTORY = Pattern.compile("/(var/)?run(?!/media|/mount|/secrets)(/.*)?");
 
     /**
      * Matches the volume plug-ins that are known to use shared storage. Other plug-ins may store their volumes on
@@ -127,7 +130,7 @@ final class MountClassifier {
         String taskId = orEmpty(container.getLabels()).get("com.docker.swarm.task.id");
         boolean onlyForThisTask = isAnonymousVolume(volume) || (taskId != null && volume.contains(taskId));
         if (onlyForThisTask
-                || RUNTIME_FOLDER.matcher(text(mount.getDestination())).matches()) {
+                || RUNTIME_DIRECTORY.matcher(text(mount.getDestination())).matches()) {
             return DataLocation.NONE;
         }
         if (volume.isEmpty()) {
@@ -153,7 +156,7 @@ final class MountClassifier {
         String source = text(mount.getSource());
         if (source.isEmpty()
                 || NAMED_AFTER_TASK.matcher(source).find()
-                || RUNTIME_FOLDER.matcher(text(mount.getTarget())).matches()) {
+                || RUNTIME_DIRECTORY.matcher(text(mount.getTarget())).matches()) {
             return DataLocation.NONE;
         }
         Driver driver = Optional.ofNullable(mount.getVolumeOptions())
@@ -162,7 +165,8 @@ final class MountClassifier {
         return switch (Objects.requireNonNullElse(mount.getType(), MountType.VOLUME)) {
             case TMPFS, IMAGE, NPIPE -> DataLocation.NONE;
             case BIND -> classifyBind(source, Boolean.TRUE.equals(mount.getReadOnly()));
-            // A read-only volume counts too: unlike a missing folder, a missing volume is created empty.
+            // A read-only volume counts too. On another host, a bind mount of a missing directory would fail, but
+            // Docker would silently create an empty volume.
             case VOLUME -> classifyVolume(source, text(driver.getName()), orEmpty(driver.getOptions()));
         };
     }
@@ -199,7 +203,7 @@ final class MountClassifier {
         return switch (text(options.get("type"))) {
             case "tmpfs" -> DataLocation.NONE;
             // A volume without a file system type is a plain directory under Docker's data root.
-            case "" -> sharedIf(!volumes.isEmpty() && isInSharedFolder(name, volumes.getFirst()));
+            case "" -> sharedIf(!volumes.isEmpty() && isInSharedDirectory(name, volumes.getFirst()));
             case String type -> sharedIf(MountTable.isSharedType(type));
         };
     }
@@ -210,7 +214,7 @@ final class MountClassifier {
      *
      * @param anyVolume any local volume, whose mount point reveals the data root
      */
-    private boolean isInSharedFolder(String name, InspectVolumeResponse anyVolume) {
+    private boolean isInSharedDirectory(String name, InspectVolumeResponse anyVolume) {
         String root = text(anyVolume.getMountpoint()).replaceFirst("/volumes/[^/]+/_data$", "");
         return table.isShared(root + "/volumes/" + name + "/_data") && !table.isShared(root);
     }

@@ -38,7 +38,7 @@ record MountTable(Map<String, String> types) {
         try {
             return new String(Files.readAllBytes(Path.of(file)), StandardCharsets.UTF_8);
         } catch (IOException _) {
-            // Without a table every path counts as local, which is the safe side.
+            // Without a table, every path counts as local, which is the safe assumption.
             return "";
         }
     }
@@ -57,12 +57,12 @@ record MountTable(Map<String, String> types) {
         return SHARED_TYPES.matcher(type).matches();
     }
 
-    /** Returns whether the path is in a mount other than the root, and not in memory. */
+    /** Returns whether the path is on a mount other than the root file system, and that mount is not a tmpfs. */
     boolean isOnVolume(Path path) {
-        for (Path folder = path.toAbsolutePath().normalize();
-                folder != null && folder.getNameCount() > 0;
-                folder = folder.getParent()) {
-            String type = types.get(folder.toString());
+        for (Path directory = path.toAbsolutePath().normalize();
+                directory != null && directory.getNameCount() > 0;
+                directory = directory.getParent()) {
+            String type = types.get(directory.toString());
             if (type != null) {
                 return !type.equals("tmpfs");
             }

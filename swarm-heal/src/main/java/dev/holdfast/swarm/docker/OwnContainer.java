@@ -10,14 +10,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What Docker says about the container in which this process runs ({@code GET /containers/ID/json}).
+ * Describes the container in which this process runs, as Docker reports it ({@code GET /containers/ID/json}).
  *
- * @param name without the leading slash
- * @param image the id of its image
+ * @param name the container's name, without the leading slash
+ * @param image the ID of its image
  * @param swarmTask whether it belongs to a Swarm service
- * @param hostNetwork whether it has the host's network namespace
- * @param hostProcesses whether it has the host's PID namespace
- * @param restartPolicy Docker's name for it, such as {@code always}
+ * @param hostNetwork whether it shares the host's network namespace
+ * @param hostProcesses whether it shares the host's PID namespace
+ * @param restartPolicy the name of its restart policy, such as {@code always}
  */
 public record OwnContainer(
         String name,
@@ -26,10 +26,13 @@ public record OwnContainer(
         boolean hostNetwork,
         boolean hostProcesses,
         String restartPolicy) {
-    /** The image sets this variable. */
+    /** The environment variable that Holdfast's image sets. */
     private static final String VARIABLE = "HOLDFAST_CONTAINER";
 
-    /** Docker mounts these files from a directory that is named after the container's id. */
+    /**
+     * Finds the container's ID in {@code /proc/self/mountinfo}. Docker mounts these files from a directory that is
+     * named after the ID.
+     */
     private static final Pattern ID = Pattern.compile("/([0-9a-f]{64})/(hostname|hosts|resolv\\.conf) /etc/\\2 ");
 
     /** Returns whether this process runs in Holdfast's image. */
@@ -37,7 +40,7 @@ public record OwnContainer(
         return System.getenv(VARIABLE) != null;
     }
 
-    /** Asks Docker. */
+    /** Inspects this process's container. The reply is a 404 if the container cannot be identified. */
     public static ApiReply<OwnContainer> inspect(DockerConnection docker, Duration timeout) {
         return findId().flatMap(id -> new DockerApi(docker, timeout).get("/containers/" + id + "/json", JsonNode.class))
                 .map(json -> new OwnContainer(
@@ -57,19 +60,23 @@ public record OwnContainer(
     }
 
     /**
-     * Returns whether Docker is sure to start it again after a restart. With {@code unless-stopped} it is not: any
-     * {@code docker kill}, also with SIGHUP, counts as a stop by hand, and the API does not show that.
+     * Returns whether the container is certain to start again when Docker restarts. The policy {@code unless-stopped}
+     * does not guarantee that: Docker treats any {@code docker kill}, even with SIGHUP, as a manual stop (see
+     * {@code killWithSignal} in Moby), and its API does not show that flag.
      */
     public boolean returnsWithDocker() {
         return restartPolicy.equals("always");
     }
 
-    /** Returns whether what is written at this path outlasts the container. */
+    /** Returns whether the path is on a volume or bind mount, so that its content outlasts the container. */
     public static boolean keeps(Path path) {
         return MountTable.parse(MountTable.read("/proc/self/mounts")).isOnVolume(path);
     }
 
-    /** Returns where to read a file of the host. Without a mount, a privileged container reaches it through process 1. */
+    /**
+     * Returns the path at which this process can read a file of the host. If the file is not mounted into the
+     * container, a privileged container can still reach it through the root directory of process 1.
+     */
     static Path hostFile(Path path) {
         return exists() && !Files.exists(path) ? Path.of("/proc/1/root", path.toString()) : path;
     }

@@ -20,8 +20,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds the tasks that ran beside their predecessors on the same local data. It compares the times that Docker has
- * recorded for the containers, so it also finds an overlap that was short, or happened while the agent was down.
+ * Finds the tasks that ran at the same time as their predecessors and wrote to the same local data. This happens when a
+ * node returns after Swarm has marked it {@code Down}, because the replacement task can start before the old one has
+ * stopped.
+ *
+ * <p>The check compares the start and end times that Docker has recorded for the containers, so it also finds an
+ * overlap that was short, or that happened while the agent was down.
  */
 final class SharedVolumes {
 
@@ -29,7 +33,10 @@ final class SharedVolumes {
     private static final String NEWEST_TASKS =
             "/containers/json" + DockerApi.filter("label", SERVICE_LABEL) + "&limit=1000";
 
-    /** Bounds the requests for a service in a crash loop. It is the default length of Swarm's task history. */
+    /**
+     * Limits how many stopped containers are inspected for a service in a crash loop. The value is the default length
+     * of Swarm's task history.
+     */
     private static final int MAX_PER_SLOT = 5;
 
     /** The length of a container id in the output of {@code docker ps}. */
@@ -48,7 +55,7 @@ final class SharedVolumes {
             return !Collections.disjoint(listed.data(), other.listed.data());
         }
 
-        boolean startedBeside(Run other) {
+        boolean startedDuring(Run other) {
             return start.isAfter(other.start) && start.isBefore(other.end) && sharesDataWith(other);
         }
     }
@@ -99,7 +106,10 @@ final class SharedVolumes {
         return Stream.concat(findOngoingOverlaps(runs), findPastOverlaps(runs));
     }
 
-    /** Of two running containers in one slot, the one that was created first belongs to the task that Swarm has replaced. */
+    /**
+     * Finds the containers of a slot that are still running alongside its newest one. Such a container belongs to a
+     * task that Swarm has already replaced.
+     */
     private static Stream<Map.Entry<SharedVolume, Instant>> findOngoingOverlaps(List<Run> newestFirst) {
         List<Run> running = newestFirst.stream().filter(Run::isRunning).toList();
         return running.stream()
@@ -116,16 +126,20 @@ final class SharedVolumes {
     }
 
     private static Stream<Map.Entry<SharedVolume, Instant>> findPastOverlaps(List<Run> runs) {
-        // After a power cut, a host without a battery may boot with its clock behind.
+        // After a power failure, a host without a battery-backed clock may boot with an earlier time, which makes the
+        // recorded times meaningless.
         boolean clockWentBack = runs.stream().anyMatch(run -> run.end().isBefore(run.start()));
         return runs.stream()
                 .filter(run -> !clockWentBack
                         && runs.stream()
-                                .anyMatch(other -> run.startedBeside(other) && !(run.isRunning() && other.isRunning())))
+                                .anyMatch(other -> run.startedDuring(other) && !(run.isRunning() && other.isRunning())))
                 .map(run -> Map.entry(SharedVolume.ended(run.listed().serviceId()), run.start()));
     }
 
-    /** The caller inspects the newer container first, so an older one that still runs did run beside it. */
+    /**
+     * Reads when a container started and ended. The caller inspects the newer container first, so if an older one is
+     * still running, the two have really overlapped.
+     */
     private static Optional<Run> inspect(DockerApi api, ListedContainer listed) {
         if (!(api.get("/containers/" + listed.id() + "/json", JsonNode.class)
                 instanceof ApiReply.Ok<JsonNode>(JsonNode container))) {
@@ -133,7 +147,7 @@ final class SharedVolumes {
         }
         JsonNode state = container.path("State");
         Instant end = state.path("Running").asBoolean() ? Instant.MAX : instant(text(state, "FinishedAt"));
-        // A container that never started has the year 1.
+        // Docker reports the year 1 as the start time of a container that has never started.
         return Optional.of(new Run(listed, instant(text(state, "StartedAt")), end))
                 .filter(run -> run.start().isAfter(Instant.EPOCH));
     }

@@ -43,8 +43,11 @@ final class StandaloneContainers {
 
     private static final Pattern ATTACH_ERROR = Pattern.compile("attach(ing)? to network|network \\w{25} not found");
 
-    /** The exit code that Docker gives to a container that was running when the host went down. */
-    private static final int EXIT_CODE_AFTER_POWER_CUT = 255;
+    /**
+     * The exit code that Docker gives to a container that was running when the host went down (see
+     * {@code Daemon.restore} in Moby).
+     */
+    private static final int EXIT_CODE_AFTER_POWER_FAILURE = 255;
 
     private StandaloneContainers() {}
 
@@ -121,7 +124,7 @@ final class StandaloneContainers {
 
     /**
      * Returns whether a restart of the daemon would start this container even after {@code docker stop}. Only the
-     * policy {@code unless-stopped} remembers a manual stop (see {@code ShouldRestart} in moby).
+     * policy {@code unless-stopped} remembers a manual stop (see {@code ShouldRestart} in Moby).
      */
     static boolean startsWithDaemon(InspectContainerResponse container) {
         RestartPolicy policy = restartPolicy(container);
@@ -137,13 +140,15 @@ final class StandaloneContainers {
     }
 
     /**
-     * Returns whether only its overlay network has kept the container from starting. A start clears the error. Under
-     * any policy but {@code unless-stopped}, Docker also tries a container that a person has stopped, so the exit code
-     * must show that it ran until the power failed.
+     * Returns whether the container is stopped only because its overlay network was unavailable when Docker tried to
+     * start it. Docker does not retry such a start, and keeps the error until the container starts successfully.
+     *
+     * <p>Under any restart policy other than {@code unless-stopped}, Docker also tries to start a container that an
+     * operator has stopped. In that case, the exit code must show that the container ran until the power failed.
      */
     static boolean awaitsNetwork(InspectContainerResponse container) {
         InspectContainerResponse.ContainerState state = state(container);
-        boolean lostPower = DockerJson.orZero(state.getExitCodeLong()) == EXIT_CODE_AFTER_POWER_CUT;
+        boolean lostPower = DockerJson.orZero(state.getExitCodeLong()) == EXIT_CODE_AFTER_POWER_FAILURE;
         String policy = restartPolicy(container).getName();
         return "exited".equals(state.getStatus())
                 && ATTACH_ERROR.matcher(text(state.getError())).find()
@@ -158,7 +163,10 @@ final class StandaloneContainers {
         return Objects.requireNonNullElse(container.getState(), container.new ContainerState());
     }
 
-    /** Returns a failed check for each running container that has dropped off an overlay network, or off its service. */
+    /**
+     * Returns a failed check for each running container that has dropped off an overlay network, and for each service
+     * whose name no longer resolves to its tasks.
+     */
     static List<CheckResult> check(DockerApi api) {
         Set<String> networkIds = new LinkedHashSet<>();
         Set<String> standaloneIds = new HashSet<>();
@@ -221,10 +229,12 @@ final class StandaloneContainers {
     }
 
     /**
-     * Returns a failed check for each service whose only tasks on the network count as standalone containers. Docker
-     * forgets the service of a container that it has created before a restart, and starts afterwards.
+     * Returns a failed check for each service whose name resolves to no task on the network. If Docker creates a task's
+     * container before a restart and starts it afterward, it forgets which service the container belongs to, and
+     * announces it as a standalone container (observed behavior).
      *
-     * @param detachedServices these are checked too: Docker lists a task of theirs as running, without its endpoint
+     * @param detachedServices further services to check, because Docker lists one of their tasks as running although it
+     *     has no network endpoint
      */
     static Stream<CheckResult> findUnboundServices(JsonNode network, Set<String> detachedServices) {
         JsonNode services = network.path("Services");
@@ -243,7 +253,10 @@ final class StandaloneContainers {
                                 .formatted(service, text(network, "Name"))));
     }
 
-    /** Any worker can give a container the name of a task, and must not get another network's service restarted that way. */
+    /**
+     * Verifies that the service is really attached to the network. Any worker can name a container like a task, and
+     * must not be able to trigger a restart of a service on another network that way.
+     */
     private static boolean isOnNetwork(DockerApi api, String service, String networkId) {
         return api.get("/services/" + service, JsonNode.class) instanceof ApiReply.Ok<JsonNode>(JsonNode found)
                 && found.at("/Spec/TaskTemplate/Networks")

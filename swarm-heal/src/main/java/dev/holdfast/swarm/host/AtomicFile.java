@@ -46,7 +46,7 @@ public final class AtomicFile implements AutoCloseable {
 
     /** Writes the new content, but leaves the target unchanged until {@link #commit}. */
     public void stage(byte[] content) throws IOException {
-        // A leftover may have other permissions, or be a symbolic link.
+        // A leftover file may have different permissions, or be a symbolic link.
         Files.deleteIfExists(staged);
         if (mode == Mode.PRIVATE_DURABLE) {
             Files.createFile(

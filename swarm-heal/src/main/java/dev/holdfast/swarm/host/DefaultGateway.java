@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Reads this host's default route from the kernel's routing tables in {@code /proc/net}. Healing probes the
- * default gateway to check that this host is still connected.
+ * Reads this host's default route from the kernel's routing tables in {@code /proc/net}. The default gateway is the
+ * default witness, which the agent probes to check that this host is not isolated.
  */
 public final class DefaultGateway {
 

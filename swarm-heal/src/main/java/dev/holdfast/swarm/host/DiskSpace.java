@@ -6,21 +6,22 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Measures the room that a file system has left for root, as which both the agent and Docker run. */
+/** Measures how much space root can still use on a file system. Both the agent and Docker run as root. */
 public final class DiskSpace {
-    /** Ext4 keeps 2% of its blocks, and at most 16 MiB, even from root. Both figures include a margin. */
+    /** Ext4 withholds 2% of its blocks, up to 16 MiB, even from root. This constant and the next include a margin. */
     private static final double EXT4_INTERNAL_SHARE = 0.03;
 
     private static final long EXT4_MAX_INTERNAL_BYTES = 17 << 20;
 
-    /** With this much space for all users, root's reserve makes no difference to any caller. */
+    /** If unprivileged users have this much space, the blocks reserved for root make no difference to any caller. */
     private static final long PLENTY_BYTES = 256 << 20;
 
     private DiskSpace() {}
 
     /**
-     * Returns how many bytes root can write at least, or {@link Long#MAX_VALUE} if that is unknown. Neither of the
-     * kernel's figures fits: "usable" leaves out root's reserve, and "free" includes blocks that nobody can use.
+     * Returns a lower bound on the number of bytes that root can write, or {@link Long#MAX_VALUE} if that is unknown.
+     * Neither of the kernel's figures gives this directly: the usable space excludes the blocks reserved for root, and
+     * the free space includes blocks that nobody can use.
      */
     public static long writableBytes(Path directory) {
         File disk = directory.toFile();
@@ -42,8 +43,9 @@ public final class DiskSpace {
     }
 
     /**
-     * Returns whether a writable directory takes no further file. Java cannot count inodes, so this creates a file.
-     * Call it only when there is trouble, because an idle agent should not wear an SD card.
+     * Returns whether creating a file fails although the directory is writable. Java cannot count free inodes, so this
+     * method creates a test file. Call it only when a problem is suspected, because an idle agent should not wear out
+     * an SD card.
      */
     public static synchronized boolean isOutOfInodes(Path directory) {
         try (AtomicFile probe = new AtomicFile(directory.resolve("holdfast-probe"), AtomicFile.Mode.PUBLIC_VOLATILE)) {

@@ -27,10 +27,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the enum constants that a later version has added, in messages and state files. This is Jackson's {@code
- * JsonEnumDefaultValue} for the modules that do not depend on Jackson. Each default permits the least.
+ * A Jackson module that replaces unknown enum constants with safe defaults, so that an agent can read the messages and
+ * state files of a later version. It does the job of {@code @JsonEnumDefaultValue} for the modules that do not depend
+ * on Jackson. Each default is the most conservative constant of its enum.
  *
- * <p>{@code SwarmState} has none, because no guess is safe: such a report counts as not understood.
+ * <p>{@code SwarmState} has no default, because no guess would be safe. A report with an unknown state is treated as
+ * unreadable.
  */
 public final class EnumDefaults extends SimpleModule {
     private static final List<Enum<?>> DEFAULTS = List.of(
@@ -40,28 +42,28 @@ public final class EnumDefaults extends SimpleModule {
             Availability.UNKNOWN,
             Reachability.UNKNOWN,
             PeerReply.Forecast.Verdict.UNKNOWN,
-            // Other hosts wait for the action, but do not take its host for the healer.
+            // Other hosts wait for an unknown action to end, but do not assume that its host is recovering the Swarm.
             Action.UNPIN,
             HealMode.OBSERVE,
             DataLocation.LOCAL,
-            // The node does not leave the Swarm, and gains no rights.
+            // With these defaults, a node neither leaves the Swarm nor gains privileges.
             PeerReply.NodeStatus.Kind.REACHABLE,
             NodeRoles.ListedRole.WORKER,
-            // No address is handed to that host.
+            // No VIP is handed over to a host whose role is unknown.
             AddressReport.ElectionRole.OUT,
             AddressReport.Kind.CONFIGURED,
             Claimant.State.STARTING,
             PortOutcome.SILENT,
             OverlayOutcome.UNTESTED,
-            // The one stage that works beside both others.
+            // This is the only stage of the signing rollout that is compatible with both other stages.
             MemberList.Signing.STARTED,
-            // The object's content counts as a secret.
+            // The content of an unknown kind of object is treated as secret.
             DroppedChange.Kind.SWARM,
             DroppedChange.ChangeType.CHANGED);
 
     private final List<Enum<?>> defaults = new ArrayList<>(DEFAULTS);
 
-    /** Creates the module, with the defaults of further enums. */
+    /** Creates the module. The arguments are the defaults of any additional enums. */
     public EnumDefaults(Enum<?>... more) {
         defaults.addAll(List.of(more));
     }

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * The healer's source of time, which tests and the simulation replace. Decisions use the monotonic clock. The
+ * The source of time for self-healing, which tests and the simulation replace. Decisions use the monotonic clock. The
  * wall clock is only for display and for timestamps that must survive a reboot.
  */
 public interface HealClock {

@@ -7,15 +7,15 @@ import java.time.DateTimeException;
 import java.time.Duration;
 
 /**
- * Supplies this host's uptime. After a boot, healing waits longer for the other managers
- * ({@code swarm.heal.boot-grace}), because they may be booting too.
+ * Supplies this host's uptime. After a boot, the agent waits longer for the other managers before it forces a new
+ * cluster ({@code swarm.heal.boot-grace}), because they may be booting too.
  */
 @FunctionalInterface
 public interface HostUptime {
 
     /**
-     * Returns the time since the boot, including time in suspend. An unreadable uptime counts as zero, so that
-     * healing waits.
+     * Returns the time since the boot, including time in suspend. An unreadable uptime counts as zero, so that the boot
+     * grace period applies.
      */
     Duration sinceBoot();
 

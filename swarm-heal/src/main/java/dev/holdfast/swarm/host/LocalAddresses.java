@@ -12,9 +12,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The IP addresses and routes of this host. Healing uses them to validate the address that a node advertises,
- * and to notice when that address has changed. The default methods assume no routing information, so that a test
- * can supply a lambda.
+ * The IP addresses and routes of this host. Self-healing uses them to validate the address that a node advertises, and
+ * to notice when that address has changed. The default methods assume no routing information, so that a test can supply
+ * a lambda.
  */
 @FunctionalInterface
 public interface LocalAddresses {
@@ -36,7 +36,7 @@ public interface LocalAddresses {
     }
 
     /**
-     * Returns whether the target is unroutable, or is routed over another interface than the one with the address
+     * Returns whether the target is unroutable, or is routed over an interface other than the one with the address
      * {@code own}. Returns false if no interface has that address.
      */
     default boolean lacksRouteVia(InetAddress target, InetAddress own) {
@@ -56,8 +56,8 @@ public interface LocalAddresses {
     }
 
     /**
-     * Like {@link #replacementFor(InetAddress)}, but never returns a virtual address. The kernel prefers a virtual
-     * address that is older than the host's new address.
+     * Like {@link #replacementFor(InetAddress)}, but never returns a VIP. The kernel would choose a VIP as the source
+     * if the VIP was added before the host's new address.
      */
     default Optional<Source> replacementFor(InetAddress lost, Set<InetAddress> vips) {
         Optional<Source> source = replacementFor(lost);

@@ -149,7 +149,7 @@ public interface StateFolder {
         }
     }
 
-    /** Replaces a file by a record, as JSON with a checksum. */
+    /** Replaces a file with a record, encoded as JSON with a checksum. */
     default void save(String name, Object content) throws IOException {
         replace(name, withChecksum(JSON.writeValueAsString(content)));
     }
@@ -297,7 +297,9 @@ public interface StateFolder {
             }
         }
 
-        /** Creates the file if it is missing, for its owner alone, whatever the umask is. */
+        /**
+         * Returns the file's path. A missing file is created with access for its owner only, regardless of the umask.
+         */
         private Path privateFile(String name) throws IOException {
             Path file = directory.resolve(name);
             return Files.exists(file)

@@ -28,10 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The healer's write-ahead log, {@value #FILE}. Every operation is on disk before it is executed, so that rate
- * limits and multi-step procedures survive a crash. The executor calls {@link #begin}, possibly {@link #amend},
- * and then {@link #end}; each appends a line. An operation that never ended is loaded with the result
- * {@code UNKNOWN}. A line that a crash has truncated is skipped.
+ * The write-ahead log of self-healing, {@value #FILE}. Every operation is on disk before it is executed, so that rate
+ * limits and multi-step procedures survive a crash. The executor calls {@link #begin}, possibly {@link #amend}, and
+ * then {@link #end}; each appends a line. An operation that never ended is loaded with the result {@code UNKNOWN}. A
+ * line that a crash has truncated is skipped.
  *
  * <p>The journal also holds <em>notes</em>: decisions and events that are only of interest to operators. Notes
  * are buffered until {@link #flushNotes}, and may be lost.
@@ -41,14 +41,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class Journal {
 
-    /** The file in the state folder. */
+    /** The name of the file in the state directory. */
     public static final String FILE = "heal-journal.jsonl";
 
     private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
     private static final String ROTATED_FILE = FILE + ".1";
     private static final int MAX_FILE_BYTES = 1 << 20;
 
-    /** Further notes are dropped while the disk hangs. They still appear in the log. */
+    /**
+     * Limits the notes that are queued while the disk hangs. Further notes are dropped, but still appear in the log.
+     */
     private static final int MAX_PENDING_NOTES = 200;
 
     /** The key by which ended operations are counted for metrics. */
@@ -173,8 +175,8 @@ public final class Journal {
     }
 
     /**
-     * Records the results that {@link Outcomes} has settled, because the evidence for them may be gone after the next
-     * start. Returns whether all of them are on disk.
+     * Records the results that {@link Outcomes} has determined afterward from Docker's state, because that evidence may
+     * be gone by the agent's next start. Returns whether all of them are on disk.
      */
     public synchronized boolean recordSettled(ActionHistory settled) {
         for (ActionHistory.Entry entry : settled.entries()) {
@@ -273,8 +275,8 @@ public final class Journal {
     }
 
     /**
-     * Returns how many operations have ended, by action and result. Those of earlier runs count too, because a heal
-     * restarts an agent in a container before Prometheus has seen its force.
+     * Returns how many operations have ended, by action and result. Operations of earlier runs count too, because a
+     * recovery restarts Docker, and with it a containerized agent, possibly before Prometheus has scraped the counters.
      */
     public Map<Outcome, Long> counts() {
         return Map.copyOf(counts);

@@ -1,5 +1,5 @@
 /**
- * The healer's write-ahead log. It lets the agent resume after a crash, and shows operators what was decided and
+ * The write-ahead log of self-healing. It lets the agent resume after a crash, and shows operators what was decided and
  * done. Start at {@link dev.holdfast.swarm.journal.Journal}.
  */
 @NullMarked

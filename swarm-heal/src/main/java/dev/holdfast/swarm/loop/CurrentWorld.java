@@ -9,8 +9,8 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * The thread-safe holder of the latest {@link World}, the immutable snapshot of everything that the healer
- * knows. Any thread may submit observations; they are queued, and applied when the world is next read.
+ * The thread-safe holder of the latest {@link World}, the immutable snapshot of everything that the agent knows. Any
+ * thread may submit observations; they are queued, and applied when the world is next read.
  */
 final class CurrentWorld {
 
@@ -38,7 +38,10 @@ final class CurrentWorld {
         pending.add(observation);
     }
 
-    /** Returns the same instance as before if that is recent and no observation is queued, and {@link #get} otherwise. */
+    /**
+     * Returns the current world unchanged if it is younger than {@code maxAge} and no observation is queued. Otherwise
+     * behaves like {@link #get}.
+     */
     World recent(Duration maxAge) {
         synchronized (this) {
             if (pending.isEmpty()

@@ -36,7 +36,7 @@ final class DecisionLog {
     private final Map<Reason, Long> refusalCounts = new ConcurrentHashMap<>();
     private @Nullable SwarmSnapshot lastSnapshot;
 
-    /** Starts with the saved value, so that a restarted agent does not report the same manual force again. */
+    /** Initialized from the saved state, so that a restarted agent does not report the same manual recovery again. */
     private Optional<ForeignForce> lastForeignForce;
 
     DecisionLog(Journal journal, HealListener listener, PersistentState saved) {
@@ -65,7 +65,7 @@ final class DecisionLog {
         listener.onRoundCompleted(round);
     }
 
-    /** Reports a force that someone else has run. */
+    /** Reports a {@code --force-new-cluster} that someone other than Holdfast has run. */
     private void recordForeignForce(World world) {
 
         Optional<ForeignForce> force = world.persistentState().foreignForce();

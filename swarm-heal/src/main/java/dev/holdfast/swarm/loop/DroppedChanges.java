@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Implements {@code holdfast dropped}. When an isolated manager runs a force and then reconnects, Docker drops all
- * changes that the other managers made to services, secrets, configs and networks in the meantime. This class lets an
- * operator list those changes, retrieve their specs, or dismiss them.
+ * Implements {@code holdfast dropped}. When an isolated manager forces a new cluster and then reconnects, Docker drops
+ * all changes that the other managers made to services, secrets, configs and networks in the meantime. This class lets
+ * an operator list those changes, retrieve their specs, or dismiss them.
  *
  * <p>Each affected agent keeps a notice that its Swarm state was <em>superseded</em> in this way, and includes
  * the notice in its reports to peers. The notice lasts until the changes are redeployed or dismissed. This class

@@ -34,7 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the operations that the healing rules propose and the {@link Gate}, the safety checks common to all
+ * Executes the operations that the rules propose and the {@link Gate}, the safety checks common to all
  * rules, has admitted. Apart from the {@link PinWatchdog}, this is the only code that changes Docker. The
  * executor has no state of its own. The {@link Reconciler} calls it on a background thread, for one operation at
  * a time. An interrupt means that the agent is stopping.
@@ -43,19 +43,19 @@ import org.slf4j.LoggerFactory;
  * the rule and the gate decide again on the fresh results (the <em>final check</em>); the operation is sent; and
  * its result is journaled.
  *
- * <p>A force may have to be followed within seconds by pins. In case the agent crashes in between,
- * a watchdog process applies them too. It is {@linkplain
- * #startWatchdogIfNeeded started} first, so that its JVM warms up while the queries run, and {@linkplain #armWatchdog
- * armed} after the final check. Closing a watchdog that was never armed stops it.
+ * <p>After a forced recovery, stateful services must be pinned within seconds. In case the agent crashes in between, a
+ * watchdog process applies the pins too. It is {@linkplain #startWatchdogIfNeeded started} first, so that its JVM warms
+ * up while the queries run, and {@linkplain #armWatchdog armed} after the final check. Closing a watchdog that was
+ * never armed stops it.
  */
 final class Executor {
 
     private static final Logger LOG = LoggerFactory.getLogger(Executor.class);
 
-    /** The operation is cancelled if the final check is still inconclusive after this many attempts. */
+    /** The operation is canceled if the final check is still inconclusive after this many attempts. */
     private static final int MAX_FINAL_CHECK_ATTEMPTS = 5;
 
-    /** How long a force may take to show this node as leader. */
+    /** How long to wait for this node to become the leader after it has forced a new cluster. */
     private static final Duration LEADERSHIP_TIMEOUT = Duration.ofSeconds(60);
 
     /** Stands in for the watchdog when no process was started. All its methods do nothing. */
@@ -186,7 +186,10 @@ final class Executor {
         return finalPlan;
     }
 
-    /** A force that needs pins proceeds without the watchdog only if an operator has ordered it with {@code holdfast heal now}. */
+    /**
+     * A forced recovery that needs pins may proceed without the watchdog only if an operator has requested it with
+     * {@code holdfast heal now}.
+     */
     private static boolean mayRunWithoutWatchdog(Plan.Act act) {
         return act.reason() == Reason.OPERATOR_REQUEST;
     }
@@ -205,7 +208,8 @@ final class Executor {
     }
 
     /**
-     * Preserves local tasks' anonymous volumes, which a force deletes. This is slow, so it precedes the final check.
+     * Preserves the anonymous volumes of local tasks. Forcing a new cluster replaces all of this node's tasks, and
+     * Docker deletes anonymous volumes together with their task. This step is slow, so it precedes the final check.
      */
     private void keepAnonymousVolumes() {
         List<TaskContainer> tasks = world.get().containers().stream()
@@ -236,7 +240,7 @@ final class Executor {
                 if (act.operation().equals(entry.operation())) {
                     return act;
                 }
-                // The arguments have changed. Journaling them takes time, so the check is repeated afterwards.
+                // The arguments have changed. Journaling them takes time, so the check is repeated afterward.
                 entry = journal.amend(entry, act);
             } else if (plan.reason() == Reason.STALE_EVIDENCE) {
                 // Some results became too old while slower queries were still running.
@@ -299,7 +303,7 @@ final class Executor {
         return switch (operation) {
             case Operation.Force force -> environment.swarm().forceNewCluster(force.request());
 
-            // After a force.
+            // Repairs after a forced recovery.
             case Operation.Drain drain ->
                 changeNodes(drain.nodeIds(), id -> environment.administration().setDrained(id, true));
             case Operation.Pause pause -> changeNodes(pause.nodeIds(), environment.administration()::pause);
@@ -313,11 +317,11 @@ final class Executor {
             case Operation.RestartDocker _ ->
                 environment.host().restartDocker(current.config().heal().restartCommand());
 
-            // The kernel.
+            // Kernel networking.
             case Operation.Reconnect stalled -> environment.host().resetStalledConnections(stalled.manager());
             case Operation.RemoveLink link -> environment.host().removeLink(link.index());
 
-            // This node.
+            // Rejoining this node.
             case Operation.Leave _, Operation.AbortJoin _ ->
                 environment.administration().leave();
             case Operation.Join join -> join(join);
@@ -331,7 +335,7 @@ final class Executor {
             case Operation.Demote node -> environment.administration().demote(node.subject());
             case Operation.Remove node -> environment.administration().removeNode(node.subject());
 
-            // Data.
+            // Pinning stateful services.
             case Operation.Pin pin ->
                 applyToAll(
                         pin.pins(),
@@ -341,10 +345,14 @@ final class Executor {
         };
     }
 
-    /** Judges a force by whether this node becomes the leader, because a successful force can return an error. */
+    /**
+     * Determines the outcome of a forced recovery from whether this node becomes the leader, because Docker can return
+     * an error although it has formed the new cluster.
+     */
     private Outcome verifyLeadership(ApiReply<String> reply, List<Manager> managersBefore) {
-        // After a 4xx status, nothing continues in the background, so there is no leader to wait for. One poll is
-        // still needed, because Docker validates the cluster's settings only after it has formed the new cluster.
+        // After a 4xx status, nothing continues in the background, so there is no leader to wait for. One poll is still
+        // needed, because Docker applies the cluster's settings only after it has formed the new cluster
+        // (initClusterSpec in Moby), and may reject them then.
         boolean rejected = reply instanceof ApiReply.Refused<String> refused && refused.status() / 100 == 4;
         Duration timeout = rejected ? Duration.ZERO : LEADERSHIP_TIMEOUT;
         boolean isLeader = environment
@@ -352,8 +360,9 @@ final class Executor {
                 .await(() -> queries.run(new Query.PollDocker()).snapshot().selfIsLeader(), timeout);
         SwarmSnapshot snapshot = world.get().docker().snapshot().orElseThrow();
         String text = reply.describe() + "; state afterward: " + snapshot.state() + ", " + snapshot.detail();
-        // After an error, a leader may have won an ordinary election. Only a force removes members from Raft, and
-        // another manager may have joined it already.
+        // After an error, this node may simply have won an ordinary election. Only a forced recovery removes members
+        // from Raft, so check for that. A member count of one is not required, because another manager may already have
+        // joined.
         List<String> members = snapshot.managers().stream().map(Manager::id).toList();
         boolean removedMembers =
                 members.size() == 1 || managersBefore.stream().anyMatch(old -> !members.contains(old.id()));

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 public interface HealListener {
 
     /**
-     * Called in each round with how well this host can serve its virtual addresses. Unlike {@link #onRoundCompleted},
+     * Called in each round with how well this host can serve its VIPs. Unlike {@link #onRoundCompleted},
      * this is called even before the first poll of Docker, which is slow without a quorum.
      */
     default void onAddressesAssessed(AddressTracking tracking) {}
@@ -25,7 +25,7 @@ public interface HealListener {
     /** Called when the kind or the reason of a rule's plan changes. */
     default void onPlanChanged(Rules rule, Plan plan) {}
 
-    /** Called when an operation has ended or was cancelled. */
+    /** Called when an operation has ended or was canceled. */
     default void onActionEnded(ActionHistory.Entry entry) {}
 
     /** Called when one part of a round throws an exception. The rest of the round continues. */

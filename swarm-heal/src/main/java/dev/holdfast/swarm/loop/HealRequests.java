@@ -34,9 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles explicit requests to heal the Swarm by running a force on this host. They come from an operator ({@code
- * holdfast heal now}), or from a VRRP MASTER that cannot heal itself. This class never forces; the {@link Reconciler}
- * decides and executes as usual.
+ * Handles explicit requests for a forced recovery on this host. They come from an operator ({@code holdfast heal now}),
+ * or from a MASTER that cannot perform the recovery itself. This class never forces a new cluster; the
+ * {@link Reconciler} decides and executes as usual.
  *
  * <p>An operator's request blocks the calling thread, and takes the world through these phases:
  *
@@ -110,7 +110,7 @@ public final class HealRequests {
         return outcome;
     }
 
-    /** Waits for the overlay network to come up after a heal. Returns false on timeout. */
+    /** Waits for the overlay network to come up after a recovery. Returns false on timeout. */
     public boolean awaitNetwork() {
         return clock.await(
                 () -> world.get().hasLeader()
@@ -162,14 +162,14 @@ public final class HealRequests {
         World current = world.get().update(new Observation.OperatorRequested(OperatorRequest.HEAL));
         Plan plan = decide(current);
         List<Plan> overridden = new ArrayList<>(ForceConditions.findOverriddenObjections(current));
-        // Under the policy manual, the request overrides nothing: it is the intended way to recover.
+        // The manual policy is not listed as overridden, because a request is the intended way to recover under it.
         if (!current.policy().repairsAutomatically()) {
             overridden.add(new Plan.Refuse(Reason.POLICY_OBSERVE));
         }
         return new Preview(current, plan, plan instanceof Plan.Act ? overridden : List.of());
     }
 
-    /** Allows the reconciler to force, and waits until the force has ended or is refused. */
+    /** Allows the reconciler to force a new cluster, and waits until that action has ended or is refused. */
     private Outcome submitAndAwait() {
         List<ActionHistory.Entry> earlierEntries = world.get().history().entries();
         Timestamp submittedAt = clock.timestamp();
@@ -186,7 +186,7 @@ public final class HealRequests {
         }
     }
 
-    /** Returns the request's outcome, or empty while the force is running or may still start. */
+    /** Returns the request's outcome, or empty while the forced recovery is running or may still start. */
     private Optional<Outcome> findOutcome(
             World current, List<ActionHistory.Entry> earlierEntries, Timestamp submittedAt) {
         Optional<ActionHistory.Entry> force = current.history().entries().stream()
@@ -198,7 +198,7 @@ public final class HealRequests {
         }
         boolean timedOut = submittedAt.hasReachedAge(START_TIMEOUT, current.now());
         Plan plan = timedOut ? new Plan.Refuse(Reason.CHANGE_IN_PROGRESS) : decide(current);
-        // Stale evidence is no final refusal, because the reconciler keeps refreshing the queries.
+        // A refusal for stale evidence is not final, because the reconciler keeps refreshing the queries.
         boolean mayStillStart = plan instanceof Plan.Act || plan.reason() == Reason.STALE_EVIDENCE;
         return mayStillStart ? Optional.empty() : Optional.of(new Outcome(plan, Optional.empty()));
     }
@@ -209,7 +209,7 @@ public final class HealRequests {
                 : new Plan.Refuse(Reason.OPERATOR_REQUEST_CANCELLED);
     }
 
-    /** Handles a MASTER's request to heal in its place. All other conditions for a force still apply. */
+    /** Handles a MASTER's request to perform the recovery on its behalf. All other safety conditions still apply. */
     PeerReply handlePeerRequest(String requester) {
         World current = world.get();
         Optional<Reason> policyObjection =

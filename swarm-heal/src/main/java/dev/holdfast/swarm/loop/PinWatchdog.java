@@ -26,18 +26,18 @@ import org.slf4j.LoggerFactory;
  * Pins stateful services to the hosts with their data after a forced recovery, in case the agent fails to do so.
  *
  * <p>Docker accepts no service update before the new cluster is forced, and Swarm reschedules tasks five seconds after
- * it. An agent that crashes or hangs would not be restarted in time, so the watchdog runs in a separate process. It pins
- * only the services that the recovery's journal entry names. Pausing the absent nodes is left to the restarted agent,
- * because Swarm waits 30 seconds before it marks them {@code Down}.
+ * it. An agent that crashes or hangs would not be restarted in time, so the watchdog runs in a separate process. It
+ * pins only the services that the recovery's journal entry names. Pausing the absent nodes is left to the restarted
+ * agent, because Swarm waits 30 seconds before it marks them {@code Down}.
  */
 public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock clock, Threads threads) {
 
     private static final Logger LOG = LoggerFactory.getLogger(PinWatchdog.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-    /** How long the watchdog leaves to the agent, which normally applies the pins itself. */
+    /** How long the watchdog waits for the agent, which normally applies the pins itself. */
     private static final Duration AGENT_HEAD_START = Duration.ofSeconds(1);
 
-    /** Longer than the slowest force. */
+    /** Longer than forcing a new cluster can take. */
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** Loads the Docker client's classes in advance, which can take more than five seconds on a small machine. */
@@ -46,13 +46,17 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
         var _ = services.listServices();
     }
 
-    /** Blocks until the services are pinned, or for at most three minutes. Call it when the force is sent. */
+    /**
+     * Blocks until the services are pinned, or for at most three minutes. Call it when the agent sends the request to
+     * force a new cluster.
+     */
     public void watch(List<Operation.ServicePin> pins) throws InterruptedException {
         Timestamp deadline = clock.timestamp().plus(TIMEOUT);
         boolean pinned = pins.isEmpty();
         while (!pinned && clock.timestamp().isBefore(deadline)) {
             SwarmSnapshot snapshot = poll();
-            // If other managers remain, the force has failed, and the old quorum may have moved the services since.
+            // Act only once this node is the sole manager. If other managers remain, no new cluster has been formed,
+            // and the old quorum may have moved the services in the meantime.
             if (!snapshot.isSoleManager()) {
                 clock.sleep(POLL_INTERVAL.toNanos());
                 continue;
@@ -108,7 +112,7 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
                 .filter(task -> task.serviceId().equals(planned.serviceId()) && task.isRunning())
                 .findFirst()
                 .flatMap(task -> task.nodeId().flatMap(snapshot::node))
-                // Only a task on a node that is down is certain to have started before the force.
+                // Only a task on a node that is not ready is certain to have started before the recovery.
                 .filter(node -> !node.isReady())
                 .map(node -> new Operation.ServicePin(planned.serviceId(), planned.service(), node.name()))
                 .orElse(planned);

@@ -38,7 +38,10 @@ final class QueryScheduler {
     /** The poll intervals of an idle cluster are multiples of this period. */
     private static final Duration ALIGNMENT_PERIOD = Duration.ofSeconds(3);
 
-    /** The interval of the port probes. While all is calm, only a changed result of theirs is worth a round. */
+    /**
+     * The normal interval of the port probes. While nothing is wrong, their result triggers a round only if it has
+     * changed.
+     */
     private static final Duration ROUTINE_INTERVAL = Duration.ofSeconds(1);
 
     private final HealEnvironment environment;
@@ -72,7 +75,7 @@ final class QueryScheduler {
             Duration interval = request.getValue();
             boolean routine = calm && query instanceof Query.ProbePublishedPorts && interval.equals(ROUTINE_INTERVAL);
             if (routine) {
-                // Its result may trigger no round, so the next one is planned now.
+                // The result may not trigger a round, so schedule the round for the next probe now.
                 next = Timestamp.earlier(
                         next, align(round.world().now().plus(interval), ROUTINE_INTERVAL, round.world()));
             }

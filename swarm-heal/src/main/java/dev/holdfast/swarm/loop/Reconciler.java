@@ -29,7 +29,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The control loop that heals the Swarm.
+ * The reconciliation loop of self-healing.
  *
  * <pre>
  * sensors --> World --> rules, in order --> Gate --> Executor (one at a time) --> Docker, kernel
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Reconciler {
 
-    /** The file in the state folder that holds the {@link PersistentState}. */
+    /** The file in the state directory that holds the {@link PersistentState}. */
     public static final String PERSISTENT_STATE_FILE = "memory.json";
 
     /** Rounds must also run periodically, because neither a peer's report nor its absence triggers one. */
@@ -65,7 +65,7 @@ public final class Reconciler {
     /** The state that was last loaded or successfully written. */
     private volatile PersistentState savedState;
 
-    /** The last history whose settled results are all in the journal. */
+    /** The last history for which the journal has all the results that were determined afterward. */
     private volatile ActionHistory savedHistory = ActionHistory.EMPTY;
     /** The state at the start of the last background write. Used only by the thread that runs the rounds. */
     private @Nullable PersistentState lastSaveAttempt;
@@ -136,7 +136,7 @@ public final class Reconciler {
         return nextRound.since(now);
     }
 
-    /** Evaluates how well this host can serve its virtual addresses, and reports that to the listener. */
+    /** Evaluates how well this host can serve its VIPs, and reports that to the listener. */
     private void assessAddresses() {
         try {
             AddressTracking tracking = AddressPolicy.evaluate(world.get());
@@ -217,7 +217,10 @@ public final class Reconciler {
         return world.get();
     }
 
-    /** Returns a world with all observations, whose clock and peers may be a second old. That costs far less. */
+    /**
+     * A much cheaper version of {@link #world}. The result includes all observations, but its clock and peer reports
+     * may be up to a second old.
+     */
     public World recentWorld() {
         return world.recent(Duration.ofSeconds(1));
     }
@@ -237,7 +240,9 @@ public final class Reconciler {
         return queries.run(query);
     }
 
-    /** Withdraws the forecast of a forced recovery if Docker's socket would reject the request. */
+    /**
+     * Turns the forecast of a forced recovery into a refusal if a proxy or plugin would block the request to Docker.
+     */
     private PeerReply.Forecast checkWriteAccess(PeerReply.Forecast forecast) {
         if (forecast.verdict() != PeerReply.Forecast.Verdict.FORCE) {
             return forecast;

@@ -15,16 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs two milestones, each only once: the end of the {@link Recovery} that follows a heal, and the first service check
- * without faults after a change in the Swarm. Must be used only from the reconciler's thread.
+ * Logs two milestones, each only once: the end of the {@link Recovery} that follows a forced new cluster, and the first
+ * service check without faults after a change in the Swarm. Must be used only from the reconciler's thread.
  */
 final class ServiceLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServiceLog.class);
 
     private final Journal journal;
-    /** The start time of the last heal whose end has been handled. */
-    private @Nullable Timestamp lastFinishedHeal;
+    /** The start time of the last recovery whose end has been handled. */
+    private @Nullable Timestamp lastFinishedRecovery;
 
     // The times of the service check and the service list that were last evaluated. The health of the services is
     // evaluated again only when one of them has changed.
@@ -40,7 +40,7 @@ final class ServiceLog {
     void record(Round round) {
         World world = round.world();
         Recovery.of(world)
-                .filter(recovery -> !recovery.forceEntry().startedAt().equals(lastFinishedHeal))
+                .filter(recovery -> !recovery.forceEntry().startedAt().equals(lastFinishedRecovery))
                 .ifPresent(recovery -> noteIfFinished(recovery, world));
         logFirstHealthyCheck(world);
     }
@@ -70,7 +70,7 @@ final class ServiceLog {
         if (!finished) {
             return;
         }
-        lastFinishedHeal = recovery.forceEntry().startedAt();
+        lastFinishedRecovery = recovery.forceEntry().startedAt();
         // A recovery that finished before this agent started has been noted by the previous run.
         boolean finishedInThisRun = world.transientState().startedAt().isBefore(recovery.lastProgress());
         if (finishedInThisRun) {

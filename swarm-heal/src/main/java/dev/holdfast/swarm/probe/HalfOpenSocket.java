@@ -18,7 +18,7 @@ public final class HalfOpenSocket {
     /**
      * Returns a socket whose SYN was answered. The caller must close it at once.
      *
-     * @throws IOException if the port refuses, or does not answer in time
+     * @throws IOException if the connection is refused or times out
      */
     public static Socket connect(InetSocketAddress address, Duration timeout) throws IOException {
         Socket socket = new Socket();

@@ -18,9 +18,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Network probes of Swarm managers and published ports. Healing uses them to confirm, independently of Docker,
- * that the other managers are really down before it forces a new cluster. Implementations are thread-safe and
- * never throw.
+ * Network probes of Swarm managers and published ports. The agent uses them to confirm, independently of Docker, that
+ * the other managers are really down before it forces a new cluster. Implementations are thread-safe and never throw.
  *
  * <p>The default methods are simple approximations, so that a test can supply a lambda. {@link TcpManagerProbe}
  * overrides all of them.
@@ -44,7 +43,7 @@ public interface ManagerProbe {
         return isPortOpen(endpoint) ? PortOutcome.OPEN : PortOutcome.SILENT;
     }
 
-    /** Returns the addresses of other routers that send VRRP adverts although this host is MASTER. */
+    /** Returns the addresses of other routers that send VRRP advertisements although this host is MASTER. */
     default List<InetAddress> competingRouters() {
         return List.of();
     }
@@ -163,7 +162,7 @@ public interface ManagerProbe {
                 // host.
                 return ProbeOutcome.HIDDEN;
             } catch (IOException e) {
-                // Both a firewall and a dead host cause a time-out or "no route to host".
+                // Both a firewall and a dead host cause a timeout or "no route to host".
                 return hostReachable.exceptionally(_ -> false).join() ? ProbeOutcome.HIDDEN : ProbeOutcome.SILENT;
             }
         }

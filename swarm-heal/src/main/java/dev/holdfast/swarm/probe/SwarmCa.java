@@ -24,7 +24,7 @@ import javax.net.ssl.TrustManagerFactory;
 
 /**
  * A Swarm's certificate authority, which is used to verify that an endpoint really is a manager of that Swarm. The CA
- * survives a force, and an outsider cannot obtain a manager certificate from it.
+ * survives a forced recovery, and an outsider cannot obtain a manager certificate from it.
  *
  * @param clusterId the cluster id, which is part of every node certificate
  * @param trustRoot the CA's certificate in PEM format
@@ -50,7 +50,7 @@ public record SwarmCa(String clusterId, String trustRoot) {
     public boolean verifyManager(Endpoint manager, Optional<String> ownNodeId, Duration timeout) {
         int millis = (int) timeout.toMillis();
         try (Socket raw = new Socket()) {
-            // A total deadline also stops a slow sender.
+            // Close the socket at the deadline. A read timeout would not stop a peer that sends very slowly.
             CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS).execute(() -> close(raw));
             raw.connect(new InetSocketAddress(manager.host(), manager.port()), millis);
             try (SSLSocket tls = (SSLSocket)

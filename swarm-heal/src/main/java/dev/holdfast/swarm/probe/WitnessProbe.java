@@ -22,8 +22,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiPredicate;
 
 /**
- * Probes a {@link Witness}: a host outside the Swarm whose response shows that this host is not cut off from the
- * network. Implementations are thread-safe and never throw.
+ * Probes a {@link Witness}: a host outside the Swarm whose response shows that this host is not isolated.
+ * Implementations are thread-safe and never throw.
  */
 @FunctionalInterface
 public interface WitnessProbe {
@@ -41,9 +41,9 @@ public interface WitnessProbe {
      * a connection to TCP port 7, where a refusal also counts as a response.
      *
      * @param addresses this host's addresses, which cannot be witnesses
-     * @param neighbourProbe tests whether an on-link host responds to ARP or neighbour discovery within a timeout
+     * @param neighborProbe tests whether an on-link host responds to ARP or neighbor discovery within a timeout
      */
-    record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddress, Duration> neighbourProbe)
+    record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddress, Duration> neighborProbe)
             implements WitnessProbe {
 
         private static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -121,7 +121,10 @@ public interface WitnessProbe {
                     .or(() -> candidates.stream().findFirst());
         }
 
-        /** Connects to the address that was checked. A second lookup of the name could give another one. */
+        /**
+         * Connects to the address that has already been checked, because resolving the name again could give another
+         * one.
+         */
         private static ProbeResult probeService(Witness.Tcp witness, InetAddress address) {
             Endpoint endpoint = witness.endpoint();
             Endpoint resolved = new Endpoint(address.getHostAddress(), endpoint.port());
@@ -152,7 +155,7 @@ public interface WitnessProbe {
 
         private ProbeResult probeHost(Witness witness, InetAddress address) {
             String name = address.getHostAddress();
-            if (neighbourProbe.test(address, TIMEOUT)) {
+            if (neighborProbe.test(address, TIMEOUT)) {
                 return new ProbeResult(witness, Outcome.ANSWERED, name + " responded to ARP");
             }
             try {

@@ -1,6 +1,7 @@
 /**
- * Network probes that do not go through Docker. They check whether the other Swarm managers are alive, and
- * whether this host can reach its witnesses (outside hosts that show that it is still connected).
+ * Network probes that do not go through Docker. {@link dev.holdfast.swarm.probe.ManagerProbe} checks whether the other
+ * Swarm managers are alive, and {@link dev.holdfast.swarm.probe.WitnessProbe} checks that this host is not the one that
+ * is isolated.
  */
 @NullMarked
 package dev.holdfast.swarm.probe;

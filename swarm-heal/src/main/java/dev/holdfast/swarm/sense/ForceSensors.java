@@ -30,11 +30,11 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Runs the queries that decide whether a force is safe: are the other managers really down, or is this host the one
- * that is cut off? Most queries take at most two seconds.
+ * Runs the queries that show whether a forced recovery is safe: are the other managers really down, or is this host the
+ * one that is isolated? Most queries take at most two seconds.
  */
 record ForceSensors(HealEnvironment environment, World world) {
-    /** Reads the facts about this host's disk, uptime and network that could speak against a force. */
+    /** Reads the facts about this host's disk, uptime and network that could rule out a forced recovery. */
     LocalFacts localFacts() {
         SwarmGateway docker = environment.swarm();
         return new LocalFacts(
@@ -60,7 +60,7 @@ record ForceSensors(HealEnvironment environment, World world) {
                 .flatMap(Endpoint::address)
                 .or(this::ownAddress);
         Set<InetAddress> vips = world.config().vips();
-        // A virtual address moves between hosts by design, so its absence is no address change.
+        // A VIP moves between hosts by design, so its absence does not count as an address change.
         if (swarmAddress.isEmpty() || vips.contains(swarmAddress.get())) {
             return Optional.empty();
         }
@@ -93,7 +93,7 @@ record ForceSensors(HealEnvironment environment, World world) {
 
     /**
      * Returns whether the endpoint presents a manager certificate of this Swarm. If the Swarm's CA is unknown, the
-     * result is true, because assuming a live manager is the safe side. Takes ten seconds if the TLS handshake
+     * result is true, because it is safer to assume that the manager is alive. Takes ten seconds if the TLS handshake
      * hangs.
      */
     boolean hasManagerCertificate(Endpoint manager) {
@@ -120,7 +120,7 @@ record ForceSensors(HealEnvironment environment, World world) {
                 manager, source.map(LocalAddresses.Source::interfaceName), source.map(LocalAddresses.Source::address)));
     }
 
-    /** Probes a witness: a host outside the Swarm whose response shows that this host is not cut off. */
+    /** Probes a witness: a host outside the Swarm whose response shows that this host is not isolated. */
     Witness.ProbeResult probeWitness(Witness witness) {
         Optional<InetAddress> localAddress = ownAddress();
         if (localAddress.isEmpty()) {
@@ -135,8 +135,8 @@ record ForceSensors(HealEnvironment environment, World world) {
     }
 
     /**
-     * Probes the VRRP routers that compete with this MASTER, or did so before the agent restarted. If their adverts
-     * arrive but probes get no response, the network works in only one direction.
+     * Probes the VRRP routers that compete with this MASTER, or did so before the agent restarted. If their
+     * advertisements arrive but probes get no response, the network works in only one direction.
      */
     OneWayPartition.UnreachableRouters findUnreachableRouters() {
         return new OneWayPartition.UnreachableRouters(

@@ -15,7 +15,7 @@ import dev.holdfast.swarm.probe.WitnessProbe;
 import java.util.random.RandomGenerator;
 
 /**
- * All external dependencies of the healing loop. Tests and the simulation replace these and run the rest
+ * All external dependencies of the reconciliation loop. Tests and the simulation replace these and run the rest
  * unchanged.
  *
  * @param swarm reads the local node's Swarm state, and forces a new cluster

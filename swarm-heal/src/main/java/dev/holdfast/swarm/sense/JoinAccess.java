@@ -81,7 +81,7 @@ public sealed interface JoinAccess {
             return toDenial(environment, agent, reply);
         }
         if (!tokens.isAuthentic(formerNode.id(), admitted)) {
-            // The agent has signed with other tokens than the saved ones.
+            // The other agent signed with tokens that differ from the saved ones.
             return denied(Reason.JOIN_TOKEN_ROTATED, "reported by " + agent);
         }
         Secret token = tokens.forRole(admitted.asManager() && formerNode.manager());

@@ -16,16 +16,22 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/** Probes published TCP ports in parallel, as a client on this host would meet them. */
+/** Probes published TCP ports in parallel, the way a client on this host would connect to them. */
 record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads, RandomGenerator random) {
 
-    /** The routing mesh balances connections across tasks, some of which may just have died. */
+    /**
+     * A failed connection is retried, because the routing mesh balances connections across tasks, some of which may
+     * just have died.
+     */
     private static final int MAX_ATTEMPTS = 3;
 
-    /** Short, because the hosts share a LAN and one filtered port delays the results for all ports. */
+    /**
+     * The timeout for the probes that compare hosts. It is short, because the hosts share a LAN and one filtered port
+     * delays the results for all ports.
+     */
     private static final Duration COMPARISON_TIMEOUT = Duration.ofMillis(300);
 
-    /** A node without an agent may be far away. */
+    /** The timeout for the service check. It is longer, because a node without an agent may be on a remote network. */
     private static final Duration SERVICE_TIMEOUT = Duration.ofSeconds(1);
 
     List<PortProbeResult> probeCompared(Query.ProbePublishedPorts query) {
@@ -53,8 +59,9 @@ record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads
     }
 
     /**
-     * The mesh takes turns between the tasks. At a fixed rate, this connection could get a dead task's turn every time,
-     * and hide it from the peers' probes. So it is sometimes made twice.
+     * Returns whether connections to the port end up at Docker's placeholder socket. The routing mesh balances
+     * connections round-robin, so with a fixed number of connections per interval, this check could always hit the same
+     * dead task and so hide it from the other agents' probes. A second connection at random breaks that pattern.
      */
     private boolean endsAtPlaceholder(Endpoint port, boolean inMesh) {
         return host.endsAtPlaceholder(port, inMesh)

@@ -10,7 +10,7 @@ import java.util.Optional;
  * advance because Docker returns them only while the Swarm has a leader.
  */
 final class SavedJoinTokens {
-    /** The file in the state folder; only its owner can read it. */
+    /** The file in the state directory; only its owner can read it. */
     static final String FILE = "join-tokens";
 
     private SavedJoinTokens() {}

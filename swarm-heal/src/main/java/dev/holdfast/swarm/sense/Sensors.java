@@ -38,9 +38,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Runs each {@link Query} by doing the I/O for it against Docker, the kernel, the network or the state folder.
- * Calls block. Requests to Docker and to other hosts time out, but disk access can hang indefinitely.
- * Thread-safe.
+ * Runs each {@link Query} by doing the I/O for it against Docker, the kernel, the network or the state directory. Calls
+ * block. Requests to Docker and to other hosts time out, but disk access can hang indefinitely. Thread-safe.
  */
 public final class Sensors {
 
@@ -94,7 +93,7 @@ public final class Sensors {
                 new ForceSensors(environment, world).hasManagerCertificate(manager);
             case Query.FindUnreachableRouters _ -> new ForceSensors(environment, world).findUnreachableRouters();
 
-            // Recovery after a force.
+            // Repairs after a forced recovery.
             case Query.CheckGossipPort _ ->
                 world.docker().snapshot().map(this::listensOnGossipPort).orElse(true);
             case Query.InspectOverlay _ -> requireLeader(world).flatMap(this::inspectOverlay);
@@ -123,17 +122,17 @@ public final class Sensors {
                 keep ? SavedJoinTokens.update(environment) : SavedJoinTokens.delete(environment);
             case Query.RequestReadmission request -> JoinAccess.findBlocker(environment, request);
 
-            // Data.
+            // Stateful services.
             case Query.FindReachableNodes _ ->
                 findReachableNodes(world.persistentState().taskMap());
 
             case Query.ListUpToDateTasks(String nodeId) ->
                 environment.services().listUpToDateTasks(nodeId);
             case Query.FindSharedVolumes _ -> findSharedVolumes(world);
-            // Addresses of services.
+            // Service VIPs.
             case Query.ListClaimants _ -> environment.services().listClaimants();
 
-            // The clients' path.
+            // Published ports and overlay networks.
             case Query.ProbePublishedPorts probe -> ports.probeCompared(probe);
             case Query.ProbeServicePorts _ -> probeServicePorts(world);
             case Query.ProbeOverlay _ -> probeOverlay(world);
@@ -142,7 +141,7 @@ public final class Sensors {
         };
     }
 
-    /** Keeps the earlier results, because Swarm may remove the containers that show an overlap. */
+    /** Merges new overlaps with the earlier results, because Swarm may have removed the containers that showed them. */
     private Map<SharedVolume, Instant> findSharedVolumes(World world) {
         Instant since = world.now().wall().minus(Query.FindSharedVolumes.RETENTION);
         Map<SharedVolume, Instant> overlaps = new HashMap<>();
@@ -225,7 +224,8 @@ public final class Sensors {
                         peer -> Map.entry(
                                 peer.getKey(), environment.host().probeOverlay(peer.getKey(), peer.getValue())))
                 .forEach(result -> outcomes.put(result.getKey(), result.getValue()));
-        // The test packets go between the nodes' addresses in the Swarm, which a firewall may rightly close to them.
+        // The test packets travel between the nodes' Swarm addresses. If overlay traffic uses a separate
+        // --data-path-addr, a firewall may legitimately drop them there, so their loss proves nothing.
         boolean lost = outcomes.containsValue(OverlayOutcome.LOST) || outcomes.containsValue(OverlayOutcome.LARGE_LOST);
         if (lost
                 && environment.administration().readNodeSetup() instanceof ApiReply.Ok<NodeSetup>(NodeSetup setup)

@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Archives the specs of services, secrets, configs and networks that change while a manager is <em>lost</em>
- * (unreachable from the quorum). If that manager runs a force and then reconnects, Docker replaces the Swarm's state
- * with the manager's older state and drops those changes. The archive reports which changes are missing, so that an
- * operator can redeploy them.
+ * (unreachable from the quorum). If that manager forces a new cluster and then reconnects, Docker replaces the Swarm's
+ * state with the manager's older state and drops those changes. The archive reports which changes are missing, so that
+ * an operator can redeploy them.
  *
  * <p>Each {@link #scanAndUpdate} reads all objects, and compares their <em>fingerprints</em> with the previous
  * scan's. A fingerprint is a hash of the spec or, for a secret, its id. A change goes through these stages:
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>It is <em>at risk</em> from when a scan finds it. It expires after {@link #LOSS_DETECTION_DELAY}, but not
  *       while a manager is lost.
- *   <li>It counts as <em>dropped</em> once a force is detected.
+ *   <li>It counts as <em>dropped</em> once a forced recovery is detected.
  *   <li>A dropped change is forgotten as soon as the Swarm reflects it, or an operator dismisses it.
  * </ol>
  *
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * state is guarded by this object's lock.
  */
 public final class SpecArchive {
-    /** The file in the state folder; only its owner can read it. */
+    /** The file in the state directory; only its owner can read it. */
     public static final String FILE = "kept-specs.json";
 
     /** The leader notices a loss late, so changes made up to this long before it are archived too. */
@@ -83,7 +83,10 @@ public final class SpecArchive {
             return fingerprint.equals(newSpec.map(Spec::fingerprint));
         }
 
-        /** Sets the old fingerprint to the one that the object has after a force, unless this change has survived. */
+        /**
+         * Sets the old fingerprint to the one that the object has after a forced recovery, unless this change has
+         * survived.
+         */
         private Change afterRollbackTo(Optional<String> fingerprint) {
             boolean survived = fingerprint.equals(newSpec.map(Spec::fingerprint));
             return survived ? this : new Change(summary, fingerprint, newSpec, at);
@@ -107,9 +110,9 @@ public final class SpecArchive {
      *
      * @param objects the objects that the last scan found, without their JSON
      * @param managerLost whether a manager was lost during the last scan
-     * @param changes the changes that a future force could drop
-     * @param forceNoticedAt identifies the force that {@code dropped} belongs to
-     * @param dropped the changes that this force dropped and that are still missing
+     * @param changes the changes that a future forced recovery could drop
+     * @param forceNoticedAt identifies the forced recovery that {@code dropped} belongs to
+     * @param dropped the changes that this recovery dropped and that are still missing
      */
     record State(
             Optional<String> clusterId,
@@ -121,11 +124,11 @@ public final class SpecArchive {
         static final State INITIAL = new State(Optional.empty(), Map.of(), false, Map.of(), Optional.empty(), Map.of());
     }
 
-    /** What a query reveals about forces, compared with the previous scan. */
+    /** What a query reveals about forced recoveries, compared with the previous scan. */
     private enum ForceStatus {
-        /** A force has replaced the Swarm's state since the previous scan. */
+        /** A forced recovery has replaced the Swarm's state since the previous scan. */
         NEWLY_DETECTED,
-        /** The known force, if any, needs no more attention: its dropped changes were redeployed or dismissed. */
+        /** The known recovery, if any, needs no more attention: its dropped changes were redeployed or dismissed. */
         SETTLED,
         /** The query gives no reason to add or clear dropped changes. */
         UNCHANGED;
@@ -250,8 +253,9 @@ public final class SpecArchive {
         }
 
         /**
-         * Returns whether a lost manager is back and may have forced, which the agent detects only later. This scan
-         * would then have read the older state, and storing it would overwrite the real changes with their rollback.
+         * Returns whether a lost manager is back and may have forced a new cluster, which the agent detects only later.
+         * This scan would then have read the older state, and storing it would overwrite the real changes with their
+         * rollback.
          */
         boolean mayFollowUndetectedForce(Set<String> healthyNodeIds) {
             boolean lostManagerIsBack = query.lostManagerIds().stream().anyMatch(healthyNodeIds::contains);
@@ -265,7 +269,7 @@ public final class SpecArchive {
         /** Returns whether differences from the previous scan count as changes at risk. */
         private boolean shouldRecordChanges() {
             if (forceStatus == ForceStatus.NEWLY_DETECTED) {
-                // The differences are the force's rollback, and not a user's changes.
+                // The differences come from the forced recovery's rollback, and not from a user.
                 return false;
             }
             // The first scan normally just sets the baseline. But if a manager is lost already, any object may have

@@ -38,7 +38,7 @@ class SwarmClassifierTest {
 
     /**
      * Each case has a name, the response to {@code /info}, the response to {@code /nodes}, and the expected state.
-     * {@code ELECTING} also serves as the inconclusive state, because only {@code NO_LEADER} can lead to a heal.
+     * {@code ELECTING} also serves as the inconclusive state, because only {@code NO_LEADER} can lead to a recovery.
      */
     static Stream<Arguments> observations() {
         ApiReply<List<SwarmNode>> nodes =
@@ -134,7 +134,7 @@ class SwarmClassifierTest {
                         nonManagerInfo("active"),
                         refused(500, SwarmFixtures.NO_LEADER_MESSAGE),
                         SwarmState.WORKER),
-                arguments("unrecognised node state", managerInfo("fancy"), nodes, SwarmState.ELECTING),
+                arguments("unrecognized node state", managerInfo("fancy"), nodes, SwarmState.ELECTING),
                 // Failures of the daemon itself.
                 arguments(
                         "Docker stopped between the requests",

@@ -40,13 +40,13 @@ class DockerCrashLogTest {
                 "failed to start cluster component: could not find local IP address",
                 "{\"level\":\"panic\",\"msg\":\"tocommit(54) is out of range [lastIndex(23)]\"}"
             })
-    void recognisesCrashLinesOfNewerVersions(String line) {
+    void recognizesCrashLinesOfNewerVersions(String line) {
         assertThat(DockerCrashLog.findCrashLine("starting up\n" + line + "\n")).contains(line);
     }
 
     /** Docker 20.10.24 crashes like this when a length field in the Raft log is corrupt. */
     @Test
-    void recognisesCorruptRaftLogByStackTrace() {
+    void recognizesCorruptRaftLogByStackTrace() {
         assertThat(DockerCrashLog.findCrashLine("""
             panic: runtime error: makeslice: len out of range
 

@@ -39,10 +39,7 @@ final class DockerProcess implements AutoCloseable {
                 && succeeds("unshare", "--net", "true");
     }
 
-    /**
-     * Starts a daemon in an existing network namespace. Private folders isolate it from the host's own
-     * Docker.
-     */
+    /** Starts a daemon in an existing network namespace. Private directories isolate it from the host's own Docker. */
     static DockerProcess start(String namespace, Path directory, String... options) throws IOException {
         Files.createDirectories(directory);
         Process process = new ProcessBuilder(
@@ -147,6 +144,6 @@ final class DockerProcess implements AutoCloseable {
 
     private static boolean isOnPath(String program) {
         return List.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)).stream()
-                .anyMatch(folder -> Files.isExecutable(Path.of(folder.isEmpty() ? "." : folder, program)));
+                .anyMatch(entry -> Files.isExecutable(Path.of(entry.isEmpty() ? "." : entry, program)));
     }
 }

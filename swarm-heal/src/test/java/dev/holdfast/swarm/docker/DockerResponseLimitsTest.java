@@ -163,9 +163,9 @@ class DockerResponseLimitsTest {
     }
 
     @Test
-    void runsHangingRequestsConcurrentlyAndClosesThemOnInterrupt(@TempDir Path folder) throws IOException {
+    void runsHangingRequestsConcurrentlyAndClosesThemOnInterrupt(@TempDir Path directory) throws IOException {
         try (ServerSocketChannel hangingDaemon = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
-            hangingDaemon.bind(UnixDomainSocketAddress.of(folder.resolve("s")));
+            hangingDaemon.bind(UnixDomainSocketAddress.of(directory.resolve("s")));
             DockerApi longTimeoutApi = new DockerApi(
                     new DockerConnection(URI.create("unix://" + hangingDaemon.getLocalAddress())), Duration.ofHours(1));
             Map<Thread, SocketChannel> calls = new HashMap<>();

@@ -30,7 +30,7 @@ class DockerServiceGatewayTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # policy,       exit code, most tries, starts
+            # policy,       exit code, max tries, starts
             always,         0,         0,          true
             unless-stopped, 137,       0,          false
             no,             137,       0,          false
@@ -64,8 +64,8 @@ class DockerServiceGatewayTest {
             20.10.24 | {} {"debug": true}      | ^$
             """)
     void detectsSettingsThatPreventDaemonStart(
-            String version, String settings, String errorPattern, @TempDir Path folder) throws Exception {
-        Path file = folder.resolve("daemon.json");
+            String version, String settings, String errorPattern, @TempDir Path directory) throws Exception {
+        Path file = directory.resolve("daemon.json");
         assertThat(DaemonInspector.findStartError(file, version))
                 .as("without a file")
                 .isEmpty();
@@ -126,8 +126,8 @@ class DockerServiceGatewayTest {
     }
 
     /**
-     * Swarm leaves the update that adds a pin unfinished while the pinned host is down. That is no user's
-     * deployment.
+     * Swarm leaves the update that adds a pin unfinished while the pinned host is down. It must not be mistaken for a
+     * user's deployment.
      */
     @ParameterizedTest
     @CsvSource(textBlock = """

@@ -301,7 +301,7 @@ class DockerSwarmAdministrationTest {
     /** Holdfast marks its own drains with the node label {@code holdfast.drained}. */
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # label,          before, drain, after,  labelled
+            # label,          before, drain, after,  labeled
             other,            active, true,  drain,  true
             holdfast.drained, drain,  false, active, false
             holdfast.drained, pause,  false, pause,  false
@@ -309,13 +309,13 @@ class DockerSwarmAdministrationTest {
             holdfast.paused,  drain,  false, drain,  false
             holdfast.paused,  pause,  true,  drain,  true
             """)
-    void labelsAndUndoesOwnDrain(String label, String before, boolean drain, String after, boolean labelled) {
+    void labelsAndUndoesOwnDrain(String label, String before, boolean drain, String after, boolean labeled) {
         stubNode(label, before);
         administration.setDrained("w1", drain);
         assertThat(docker.requests().getLast())
                 .contains("\"Availability\":\"" + after)
                 .doesNotContain("holdfast.paused")
-                .matches(sent -> sent.contains("holdfast.drained") == labelled);
+                .matches(sent -> sent.contains("holdfast.drained") == labeled);
     }
 
     private void stubNode(String label, String availability) {

@@ -28,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests how {@link DockerSwarmGateway} polls the Swarm state and sends a force, against a {@link StubDockerServer} and
- * against broken sockets.
+ * Tests how {@link DockerSwarmGateway} polls the Swarm state and forces a new cluster, against a
+ * {@link StubDockerServer} and against broken sockets.
  */
 class DockerSwarmGatewayTest {
 
@@ -97,7 +97,7 @@ class DockerSwarmGatewayTest {
         assertThat(docker.requests()).containsExactly("POST /swarm/update?version=holdfast-write-check {\"Name\":0}");
     }
 
-    /** A force is never retried, so it must not use a pooled connection from before the restart. */
+    /** The request to force is never retried, so it must not use a pooled connection from before the restart. */
     @Test
     void sendsForceOverNewConnectionAfterDockerRestart() throws IOException {
         ForceRequest request = new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, Optional.empty());
@@ -236,7 +236,7 @@ class DockerSwarmGatewayTest {
         assertThat(snapshot.connectionFault()).as(snapshot.detail()).contains(ConnectionFault.NOT_RUNNING);
     }
 
-    /** Docker resets the settings that a force omits. */
+    /** Docker resets the settings that the request omits. */
     @Test
     void repeatsPortsAndCaRotationCounterInForce() {
         docker.respond("/swarm/init", 200, "\"m1\"");

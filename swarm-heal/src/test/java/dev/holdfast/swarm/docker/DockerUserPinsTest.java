@@ -8,14 +8,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the permanent pins that {@code holdfast pin} adds with {@link DockerUserPins}. */
 class DockerUserPinsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void constraintOutlastsPinOfHeal(boolean healCameFirst) throws Exception {
+    void keepsPermanentPinWhenTemporaryPinIsRemoved(boolean temporaryPinCameFirst) throws Exception {
         ObjectNode spec = (ObjectNode) DockerJson.JSON.readTree("""
                 {"Labels": {"com.docker.stack.namespace": "shop"}, "UpdateConfig": {"Order": "start-first"},
                  "TaskTemplate": {"Placement": {"Constraints": ["node.role==manager"]}}}""");
-        if (healCameFirst) {
+        if (temporaryPinCameFirst) {
             DockerPins.addPin(spec, "a");
         }
         DockerUserPins.addConstraint(spec, "node.hostname==a");
@@ -30,7 +31,7 @@ class DockerUserPinsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {200, 500})
-    void followsPinWithWriteThatChangesNothingAndMayFail(int statusOfSecondWrite) throws Exception {
+    void rewritesNodeAfterPinAndToleratesFailure(int statusOfSecondWrite) throws Exception {
         StubDockerServer docker = new StubDockerServer();
         try {
             docker.respond("/services/db", 200, "{\"Version\": {\"Index\": 7}, \"Spec\": {}}");

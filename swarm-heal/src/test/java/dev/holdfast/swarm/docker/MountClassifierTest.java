@@ -114,7 +114,7 @@ class MountClassifierTest {
     /** Docker's data root is {@code /docker}. Daemons cannot share a data root, even if it is on a NAS. */
     @ParameterizedTest
     @CsvSource({"/docker/volumes, SHARED", "/docker/volumes/db, SHARED", "/docker, LOCAL"})
-    void treatsVolumeFolderOnNasAsSharedButNotWholeDataRoot(String mountPoint, DataLocation expected)
+    void treatsVolumeDirectoryOnNasAsSharedButNotWholeDataRoot(String mountPoint, DataLocation expected)
             throws IOException {
         mountTable = "nas:/a " + mountPoint + " nfs rw 0 0";
         assertThat(classifyService("", "\"Source\":\"db\"")).isEqualTo(expected);
@@ -144,10 +144,10 @@ class MountClassifierTest {
     }
 
     @Test
-    void followsSymbolicLinks(@TempDir Path folder) throws IOException {
-        Files.createSymbolicLink(folder.resolve("data"), Path.of("/mnt/nas"));
-        Files.createSymbolicLink(folder.resolve("loop"), Path.of("loop"));
-        assertThat(MountTable.parse(mountTable).isShared(folder + "/data/db")).isTrue();
-        assertThat(MountTable.parse(mountTable).isShared(folder + "/loop/db")).isFalse();
+    void followsSymbolicLinks(@TempDir Path directory) throws IOException {
+        Files.createSymbolicLink(directory.resolve("data"), Path.of("/mnt/nas"));
+        Files.createSymbolicLink(directory.resolve("loop"), Path.of("loop"));
+        assertThat(MountTable.parse(mountTable).isShared(directory + "/data/db")).isTrue();
+        assertThat(MountTable.parse(mountTable).isShared(directory + "/loop/db")).isFalse();
     }
 }

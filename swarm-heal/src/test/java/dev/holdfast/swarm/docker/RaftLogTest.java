@@ -33,11 +33,11 @@ class RaftLogTest {
     @TempDir
     private Path dataRoot;
 
-    private Path walFolder;
+    private Path walDirectory;
 
     @BeforeEach
-    void makeFolder() throws IOException {
-        walFolder = Files.createDirectories(dataRoot.resolve("swarm/raft/wal-v3-encrypted"));
+    void createWalDirectory() throws IOException {
+        walDirectory = Files.createDirectories(dataRoot.resolve("swarm/raft/wal-v3-encrypted"));
     }
 
     /** Writes the 8-byte length header, the record, and padding to a multiple of 8 bytes. */
@@ -79,7 +79,7 @@ class RaftLogTest {
             writeFrame(log, STATE_RECORD);
         }
         log.writeBytes(new byte[tailBytes]);
-        Files.write(walFolder.resolve(name), log.toByteArray());
+        Files.write(walDirectory.resolve(name), log.toByteArray());
     }
 
     @Test
@@ -98,7 +98,7 @@ class RaftLogTest {
         assertThat(new RaftLog().lastIndex(dataRoot)).isZero();
         assertThat(new RaftLog().lastIndex(dataRoot.resolve("none"))).isZero();
         byte[] entryRecordWithoutData = {4, 0, 0, 0, 0, 0, 0, 0, VARINT_1, 2, VARINT_2, 0};
-        Files.write(walFolder.resolve("0.wal"), entryRecordWithoutData);
+        Files.write(walDirectory.resolve("0.wal"), entryRecordWithoutData);
         assertThat(new RaftLog().lastIndex(dataRoot)).isZero();
     }
 }

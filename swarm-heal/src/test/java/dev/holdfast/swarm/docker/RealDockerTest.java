@@ -280,7 +280,7 @@ class RealDockerTest {
         assertThat(daemon.docker(labels)).isEqualTo(before);
     }
 
-    /** A new CA would change both join tokens, and lock out the managers that are away. */
+    /** A new CA would change both join tokens, and lock out the absent managers. */
     @Test
     @Tag("soak")
     void keepsRotatedCaAndDataPathPortAcrossForce() throws Exception {

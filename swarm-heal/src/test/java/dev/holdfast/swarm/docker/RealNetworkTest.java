@@ -89,7 +89,7 @@ class RealNetworkTest {
 
     @Test
     void reportsClosedPortAndDeadHostAsSilent() throws Exception {
-        // The kernel gives up on a dead neighbour quickly here, and reports "no route to host" like a firewall.
+        // The kernel gives up on a dead neighbor quickly here, and reports "no route to host" like a firewall.
         assertThat(run("""
             ip ntable change name arp_cache dev eth0 retrans 50
             ip ntable change name ndisc_cache dev eth0 retrans 50

@@ -64,9 +64,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests with two real Docker daemons that a manager rejoins the Swarm after it was excluded by a force. In each test,
- * host 2 is disconnected while host 1 forces, and the agent of host 2 must then leave and join again. The tests require
- * root and {@code dockerd}.
+ * Tests with two real Docker daemons that a manager rejoins the Swarm after a forced recovery has excluded it. In each
+ * test, host 2 is disconnected while host 1 forces a new cluster, and the agent of host 2 must then leave and join
+ * again. The tests require root and {@code dockerd}.
  */
 @Tag("e2e")
 @Timeout(600)
@@ -75,7 +75,8 @@ class RejoinRealDockerTest {
     private static final SwarmConfig CONFIG =
             new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), HealConfig.defaults(), Set.of());
 
-    // Agents compare state versions to decide which side must rejoin. The epoch counts forces, and the higher one wins.
+    // Agents compare state versions to decide which side must rejoin. The epoch counts forced recoveries, and the
+    // higher one wins.
     private static final StateVersion EPOCH_1 = new StateVersion(/* epoch= */ 1, /* index= */ 0);
     private static final StateVersion EPOCH_2 = new StateVersion(/* epoch= */ 2, /* index= */ 0);
 
@@ -87,7 +88,7 @@ class RejoinRealDockerTest {
         assumeTrue(DockerProcess.canRun(), "needs root, dockerd, ip, nsenter and network namespaces");
     }
 
-    /** A running healer for one daemon, which considers itself the VRRP MASTER. */
+    /** A running reconciler for one daemon, which considers its host the VRRP MASTER. */
     private record Agent(Reconciler loop, AtomicReference<World> latest, ExecutorService threads)
             implements AutoCloseable {
         Collection<Plan> plans() {
@@ -354,8 +355,8 @@ class RejoinRealDockerTest {
             cluster.daemon(2).docker("node", "update", "--availability", "drain", formerNodeId);
             runAgentsUntilStateIsSaved(cluster, formerNodeId);
             disconnectSecondAndForceFirst(cluster);
-            // The node is not demoted first, because after a force Docker refuses to demote a node that is not in
-            // Raft.
+            // The node is not demoted first, because after a forced recovery Docker refuses to demote a node that is
+            // not in Raft.
             cluster.daemon(1).docker("node", "rm", "--force", formerNodeId);
             cluster.reconnect(2);
             try (Pair agents = startConnectedAgents(cluster, EPOCH_1, StateVersion.INITIAL)) {
@@ -435,8 +436,8 @@ class RejoinRealDockerTest {
     }
 
     /**
-     * Both hosts force, which splits the Swarm. Host 2 has the older state, but must not leave while it has an
-     * object that host 1 lacks.
+     * Both hosts force a new cluster, which causes a split-brain. Host 2 has the older state, but must not leave while
+     * it has an object that host 1 lacks.
      */
     @Test
     @Tag("soak")

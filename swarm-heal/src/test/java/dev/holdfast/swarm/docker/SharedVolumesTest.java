@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests how {@link SharedVolumes} finds a task that wrote to a volume at the same time as its replacement. */
 class SharedVolumesTest {
 
     private static final Instant NEW_START = Instant.parse("2026-01-01T10:30:00Z");

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /** Tests how {@link LocalAddresses} finds the address that has replaced a former address of this host. */
 class LocalAddressesTest {
     @Test
-    void neverChoosesVirtualAddressAsReplacement() {
+    void neverChoosesVipAsReplacement() {
         InetAddress vip = SwarmFixtures.ip("10.0.0.70");
         InetAddress leased = SwarmFixtures.ip("10.0.0.99");
         LocalAddresses host = new FakeHost(Set.of(vip, leased), vip);

@@ -28,10 +28,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Freezes the format of the {@link Journal}, the healer's write-ahead log, by comparing its output with checked-in
- * {@link GoldenFiles}. An upgraded agent must understand the lines of its predecessor, in order to finish an
- * interrupted heal and to keep its rate limits. Each call of {@code begin}, {@code amend} (the arguments have changed)
- * or {@code end} writes one line about an operation. Notes and decisions are lines for operators.
+ * Freezes the format of the {@link Journal} by comparing its output with checked-in {@link GoldenFiles}. An upgraded
+ * agent must understand the lines of its predecessor, in order to finish an interrupted recovery and to keep its rate
+ * limits. Each call of {@code begin}, {@code amend} (the arguments have changed) or {@code end} writes one line about
+ * an operation. Notes and decisions are lines for operators.
  */
 class JournalFormatTest {
     private static final Plan.Act DEMOTION =

@@ -37,12 +37,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that the {@link Journal}, the healer's write-ahead log, preserves operations across restarts,
- * corruption, clock changes and full disks. {@code begin(id, action)} and {@code end} each write one JSON line.
- * Notes are lines for operators, and are buffered until they are flushed.
+ * Tests that the {@link Journal} preserves operations across restarts, corruption, clock changes and full disks.
+ * {@code begin(id, action)} and {@code end} each write one JSON line. Notes are lines for operators, and are buffered
+ * until they are flushed.
  */
 class JournalTest {
-    /** The mount hides its own image, and releases the loop device when it ends. */
+    /** Mounts a small ext4 file system over the directory that holds its image. Unmounting releases the loop device. */
     private static final String MOUNT_EXT4 =
             "/sbin/mkfs.ext4 -q -b 4096 -N 128 $0/image 64M && mount -o loop $0/image $0";
 
@@ -82,7 +82,7 @@ class JournalTest {
         ActionHistory.Entry unfinished = journal.begin(-2, DEMOTION);
         ActionHistory.Entry crashed =
                 unfinished.end(Result.UNKNOWN, "the agent stopped before the action finished", clock.timestamp());
-        // A cancelled operation does not count as executed.
+        // A canceled operation does not count as executed.
         journal.end(journal.begin(3, DEMOTION), Result.CANCELLED, "");
         clock.advance(Duration.ofSeconds(5));
         assertThat(readEntries()).containsExactly(failed, crashed);

@@ -24,8 +24,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests, in the real {@link Reconciler}, explicit requests to heal ({@code holdfast heal now}) and the bookkeeping of
- * the epoch. The epoch counts the forces, starting at 0.
+ * Tests, in the real {@link Reconciler}, explicit requests for a recovery ({@code holdfast heal now}) and the
+ * bookkeeping of the epoch. The epoch counts the forced recoveries, starting at 0.
  *
  * <p>The agent runs on m1, one of two managers. {@code loseLeader()} fails the leader m2 and makes m1 the VRRP
  * MASTER. Under the default policy, GUARDED, a MASTER forces by itself after 30 s (the "hold"). Tests prevent
@@ -139,7 +139,7 @@ class HealRequestsAndEpochsTest {
         fixture.onForce = successfulForce;
         assertThat(fixture.restart().master(true).runSeconds(300).forceRequests).hasSize(expectedForces);
         assertThat(fixture.reconciler.world().stateVersion().epoch()).isEqualTo(expectedForces);
-        // The restarted agent must not mistake its own force for a manual ("foreign") one.
+        // The restarted agent must not mistake its own forced recovery for a manual ("foreign") one.
         assertThat(fixture.reconciler.world().persistentState().foreignForce()).isEmpty();
     }
 
@@ -163,7 +163,7 @@ class HealRequestsAndEpochsTest {
     @Test
     void doesNotForceAfterRequestIsAborted() {
         fixture.loseLeader().master(false);
-        // Abort the request after it has permitted the force, but before the reconciler's next round.
+        // Abort the request after it has permitted the recovery, but before the reconciler's next round.
         fixture.clock.onSleep = () -> {
             if (fixture.reconciler.world().transientState().operatorRequest() == OperatorRequest.HEAL) {
                 throw new CancellationException();

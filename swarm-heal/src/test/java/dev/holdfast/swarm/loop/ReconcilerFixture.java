@@ -88,7 +88,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
 
     /** Supplies Docker's replies to each poll. */
     public Supplier<DockerReplies> dockerReplies = () -> SwarmFixtures.hasLeader(/* count= */ 2, /* leader= */ 2);
-    /** Handles a force. By default it succeeds, and m1 becomes the only manager. */
+    /** Handles the request to force a new cluster. By default it succeeds, and m1 becomes the only manager. */
     public Function<ForceRequest, ApiReply<String>> onForce = _ -> {
         dockerReplies = () -> SwarmFixtures.soleManager();
         return new ApiReply.Ok<>("m1");
@@ -135,7 +135,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
                 .withMode(policy);
     }
 
-    /** Simulates a restart of the agent, which keeps only its state folder. */
+    /** Simulates a restart of the agent, which keeps only its state directory. */
     public ReconcilerFixture restart() {
         backgroundTasks.clear();
         reconciler = new Reconciler(
@@ -234,7 +234,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
         return reconciler.currentRound().plan(Rules.FORCE);
     }
 
-    /** Returns the results of the executed forces in the journal, oldest first. */
+    /** Returns the results of the forced recoveries in the journal, oldest first. */
     public List<Result> forceResults() {
         return reconciler.world().history().executed(Action.FORCE).stream()
                 .map(ActionHistory.Entry::result)

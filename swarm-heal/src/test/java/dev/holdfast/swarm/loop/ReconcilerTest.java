@@ -68,18 +68,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tests the path from a rule's plan to the Docker call, including crashes, slow disks and failing sensors. The example
- * action is the "force". The agent journals a force, repeats its queries to decide once more (the "final check"), and
- * only then calls Docker.
+ * action is the forced recovery. The agent journals the action, repeats its queries to decide once more (the "final
+ * check"), and only then calls Docker.
  *
  * <p>The agent runs on m1, one of two managers. {@code loseLeader()} fails the leader m2 and makes m1 the VRRP
  * MASTER, which forces after the hold time of 30 s. Time is simulated, so long runs are cheap; they show that
  * nothing else happens later. An {@link InternalError} simulates a crash, because the agent does not catch it.
  */
 class ReconcilerTest {
-    /** After this many unsuccessful forces in a row, the agent pauses for a long cooldown. */
+    /** After this many failed recoveries in a row, the agent pauses for a long cooldown. */
     private static final int MAX_CONSECUTIVE_FORCES = 3;
 
-    /** Runs after each write to the state folder. */
+    /** Runs after each write to the state directory. */
     private InMemoryStateFolder.Sync onWrite = () -> {};
 
     private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder(() -> onWrite.run()));
@@ -88,7 +88,7 @@ class ReconcilerTest {
         return ((InMemoryStateFolder) fixture.folder).readText(Journal.FILE);
     }
 
-    /** Runs the event once, between the force's first journal line ("attempt") and the final check. */
+    /** Runs the event once, between the recovery's first journal line ("attempt") and the final check. */
     private void afterForceIsJournaled(Runnable event) {
         onWrite = () -> {
             if (journalText().contains("\"attempt\"")) {
@@ -165,7 +165,7 @@ class ReconcilerTest {
             OK,               40,                              true,            SUCCESS
             OK,               0,                               false,           FAILURE
             """)
-    void judgesForceByResultingLeaderNotByReply(
+    void derivesForceResultFromLeaderNotFromReply(
             ForceReply reply, int electionSeconds, boolean thisNodeLeads, Result expected) {
         DockerReplies afterElection =
                 thisNodeLeads ? SwarmFixtures.soleManager() : SwarmFixtures.hasLeader(/* count= */ 2, /* leader= */ 2);
@@ -262,7 +262,7 @@ class ReconcilerTest {
     }
 
     @Test
-    void countsForcesInterruptedByCrashTowardsCooldown() {
+    void countsForcesInterruptedByCrashTowardCooldown() {
         fixture.onForce = _ -> {
             throw new InternalError("the agent is killed");
         };
@@ -305,7 +305,7 @@ class ReconcilerTest {
     }
 
     @Test
-    void retriesFailingSensorAtNormalIntervalAndStillHeals() {
+    void retriesFailingSensorAtNormalIntervalAndStillRecovers() {
         AtomicInteger queryCount = new AtomicInteger();
         fixture.runSeconds(120).stubs.put("listServices", _ -> {
             throw new IllegalStateException("sensor " + queryCount.incrementAndGet());
@@ -380,7 +380,7 @@ class ReconcilerTest {
         assertThat(fixture.loseLeader().runSeconds(120).forceRequests).hasSize(1);
     }
 
-    /** Kills the agent at its first write, then at its second, and so on, until a heal completes undisturbed. */
+    /** Kills the agent at its first write, then at its second, and so on, until a recovery completes undisturbed. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void forcesExactlyOnceWhenKilledAtAnyWrite(boolean writeReachesDisk) {
@@ -403,7 +403,7 @@ class ReconcilerTest {
         assertThat(kills).as("writes at which the agent was killed").isGreaterThan(5);
     }
 
-    /** Returns a folder that kills the agent during the write that counts {@code writesUntilCrash} down to zero. */
+    /** Returns a store that kills the agent during the write that counts {@code writesUntilCrash} down to zero. */
     private static StateFolder crashingFolder(AtomicInteger writesUntilCrash, boolean writeReachesDisk) {
         InMemoryStateFolder files = new InMemoryStateFolder();
         InvocationHandler handler = (proxy, method, arguments) -> {
@@ -473,7 +473,7 @@ class ReconcilerTest {
             """)
     void warnsAboutMissingDockerOrSwarmOnlyIfHostWasInSwarm(boolean wasInSwarm, int expectedWarnings) {
         if (!wasInSwarm) {
-            // The fixture has already saved that it saw a Swarm, so start over with an empty folder.
+            // The fixture has already saved that it saw a Swarm, so start over with empty state.
             fixture.folder = new InMemoryStateFolder();
         }
         List<String> warnings = captureWarnings(DecisionLog.class, () -> {
@@ -486,8 +486,8 @@ class ReconcilerTest {
     }
 
     @Test
-    void journalsEndOfHealOnceAndReportsMissingRestartCommand() {
-        // The recovery after a force would restart this daemon, but no restart command is configured.
+    void journalsEndOfRecoveryOnceAndReportsMissingRestartCommand() {
+        // The recovery would restart this daemon, but no restart command is configured.
         fixture.stubs.put(
                 "inspectDaemon", _ -> new ApiReply.Ok<>(new DaemonInfo(Optional.of("first"), Optional.empty())));
 
@@ -515,7 +515,7 @@ class ReconcilerTest {
         assertThat(queryCount).hasValue(3);
     }
 
-    /** Adds a service with local data, which must be pinned to this host by a constraint after a force. */
+    /** Adds a stateful service, which must be pinned to this host after a forced recovery. */
     private void deployDatabase() {
         SwarmService db = SwarmFixtures.serviceWithLocalData("db");
         SwarmTask task = SwarmFixtures.runningTask("db", /* onOverlay= */ false);
@@ -587,13 +587,13 @@ class ReconcilerTest {
             pinTimes.add(fixture.clock.timestamp());
             return new ApiReply.Ok<>("");
         });
-        // Polls take a moment, so that their times are distinct from the end of the force.
+        // Polls take a moment, so that their times are distinct from the end of the forced recovery.
         fixture.stubs.put("observe", _ -> {
             fixture.clock.advance(Duration.ofMillis(1));
             return fixture.dockerReplies.get();
         });
         whenDockerReceivesForce(() -> {
-            // The force takes 9 s. Meanwhile a round starts the regular poll, which never returns.
+            // Forcing takes 9 s. Meanwhile a round starts the regular poll, which never returns.
             fixture.clock.advance(Duration.ofSeconds(9));
             fixture.runRoundWithHangingQueries();
             forceTimes.add(fixture.clock.timestamp());
@@ -613,7 +613,7 @@ class ReconcilerTest {
     /** Each case injects a null that makes one part of the loop throw. */
     @ParameterizedTest
     @EnumSource
-    void healsAndReportsFindingsDespiteExceptionInOnePart(FailingPart part) {
+    void recoversAndReportsFindingsDespiteExceptionInOnePart(FailingPart part) {
         List<String> errors = new ArrayList<>();
         fixture.onError = errors::add;
         switch (part) {

@@ -109,7 +109,7 @@ class ServiceChecksTest {
     }
 
     @Test
-    void namesDeadPortOfNodeWithoutAgentWithinAMinute() {
+    void reportsDeadPortOfNodeWithoutAgentWithinAMinute() {
         Endpoint port = new Endpoint("10.0.0.2", 8080);
         fixture.reachableEndpoints.add(port);
         publish("tcp");
@@ -121,7 +121,7 @@ class ServiceChecksTest {
     }
 
     @Test
-    void namesPlaceholderOnThisHost() {
+    void reportsPlaceholderOnThisHost() {
         fixture.reachableEndpoints.add(new Endpoint("10.0.0.2", 8080));
         fixture.stubs.put("endsAtPlaceholder", _ -> true);
         publish("tcp");

@@ -33,7 +33,7 @@ class SwarmCaTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private static KeyStore keys;
     private static SwarmCa swarmCa;
@@ -48,7 +48,7 @@ class SwarmCaTest {
         // A worker also has a key and a certificate, but is not allowed to sign other certificates.
         generateKeyPair("made-up", "CN=n2,OU=swarm-manager,O=c1", "-signer", "worker");
         keys = KeyStore.getInstance("PKCS12");
-        try (InputStream in = Files.newInputStream(folder.resolve("keys"))) {
+        try (InputStream in = Files.newInputStream(directory.resolve("keys"))) {
             keys.load(in, PASSWORD.toCharArray());
         }
         swarmCa = authority("c1");
@@ -75,7 +75,7 @@ class SwarmCaTest {
                 "-storepass",
                 PASSWORD,
                 "-keystore",
-                folder.resolve("keys").toString(),
+                directory.resolve("keys").toString(),
                 "-alias",
                 alias,
                 "-dname",

@@ -23,7 +23,7 @@ class WitnessProbeTest {
     private static final Optional<InetAddress> NO_SWARM_ADDRESS = Optional.empty();
 
     @Test
-    void acceptsNeighbourButNotOwnAddressAsWitness() {
+    void acceptsNeighborButNotOwnAddressAsWitness() {
         WitnessProbe probe =
                 new NetworkWitnessProbe(() -> Set.of(SwarmFixtures.ip("10.0.0.1")), WitnessProbeTest::arpSucceeds);
         assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.1")), NO_SWARM_ADDRESS)
@@ -53,7 +53,7 @@ class WitnessProbeTest {
 
     /** The Swarm's address is on loopback here, and the witness is not routed over that interface. */
     @Test
-    void rejectsWitnessOnAnotherInterfaceThanSwarm() {
+    void rejectsWitnessOutsideSwarmInterface() {
         assertThat(NetworkWitnessProbe.isRoutedVia(SwarmFixtures.ip("127.0.0.2"), SwarmFixtures.ip("127.0.0.1")))
                 .isTrue();
         assertThat(NetworkWitnessProbe.isRoutedVia(SwarmFixtures.ip("127.0.0.2"), SwarmFixtures.ip("192.0.2.1")))

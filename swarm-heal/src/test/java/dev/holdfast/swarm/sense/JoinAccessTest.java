@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * the Swarm's CA is "ours". "X" stands for any other token.
  */
 class JoinAccessTest {
-    /** How often an idle agent copies the join tokens from Docker to its state folder. */
+    /** How often an idle agent copies the join tokens from Docker to its state directory. */
     private static final int TOKEN_SYNC_SECONDS = 60;
 
     /** The agent whose reply each test chooses. All other agents admit this host. */

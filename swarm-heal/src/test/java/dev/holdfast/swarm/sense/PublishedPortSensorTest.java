@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A {@link ManagerProbe} lambda plays the network: it returns for each connection whether it is accepted. */
+/**
+ * Tests {@link PublishedPortSensor}. A {@link ManagerProbe} lambda stands in for the network, and decides whether each
+ * connection is accepted.
+ */
 class PublishedPortSensorTest {
     private static final Target OWN = new Target("10.0.0.1", List.of(80, 443));
     private static final Target PEER = new Target("10.0.0.2", List.of(80));

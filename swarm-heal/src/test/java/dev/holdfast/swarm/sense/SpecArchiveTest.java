@@ -24,14 +24,14 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests that {@link SpecArchive} finds the changes that Docker drops when the unreachable ("lost") manager m3 forces
- * and returns with its older state. Each {@code scan} shows the archive the Swarm's objects at one point in time.
- * Objects are given by name and version.
+ * Tests that {@link SpecArchive} finds the changes that Docker drops when the unreachable ("lost") manager m3 forces a
+ * new cluster and returns with its older state. Each {@code scan} shows the archive the Swarm's objects at one point in
+ * time. Objects are given by name and version.
  */
 class SpecArchiveTest {
     private static final Optional<Instant> FORCE_TIME = Optional.of(Instant.ofEpochSecond(9));
-    // What the agent knows at each stage. A query has the cluster id, the lost managers, the time at which a force was
-    // detected, and whether that force's dropped changes still need an operator's attention.
+    // What the agent knows at each stage. A query has the cluster ID, the lost managers, the time at which a forced
+    // recovery was detected, and whether the changes that it dropped still need an operator's attention.
     private static final Query.FindDroppedChanges ALL_PRESENT =
             new Query.FindDroppedChanges(Optional.of("c"), List.of(), Optional.empty(), false);
     private static final Query.FindDroppedChanges M3_LOST =
@@ -60,7 +60,7 @@ class SpecArchiveTest {
         }
     }
 
-    /** The Swarm's objects at each stage. Until the force, a stage that is not set equals the stage before it. */
+    /** The Swarm's objects at each stage. Until the recovery, a stage that is not set equals the stage before it. */
     static final class Scenario {
         private final List<SwarmObject> initial;
         private List<SwarmObject> justBeforeLoss;
@@ -163,16 +163,16 @@ class SpecArchiveTest {
         restartAgent();
         fixture.clock.advance(Duration.ofDays(1));
         scan(M3_LOST, scenario.duringLoss);
-        // The lost manager is back with its state, but the agent has not detected the force yet.
+        // The lost manager is back with its state, but the agent has not detected the forced recovery yet.
         scan(M3_LOST, scenario.afterForce, "m3");
 
-        // Once the force is detected, the dropped changes are reported, even after another restart.
+        // Once the recovery is detected, the dropped changes are reported, even after another restart.
         restartAgent();
         assertThat(scan(FORCED, scenario.afterForce, "m3")).isEqualTo(expected);
         restartAgent();
         assertThat(scan(FORCED, scenario.afterForce, "m3")).isEqualTo(expected);
 
-        // The operator restores the objects as they were before the force.
+        // The operator restores the objects as they were before the recovery.
         List<SwarmObject> redeployed =
                 scenario.duringLoss.stream().map(SwarmObject::redeployed).toList();
         assertThat(scan(FORCED, redeployed, "m3")).isEmpty();

@@ -12,7 +12,7 @@ import dev.holdfast.swarm.loop.Reconciler;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** Freezes the format of the healer's state files, other than the journal, with {@link GoldenFiles}. */
+/** Freezes the format of self-healing's state files, other than the journal, with {@link GoldenFiles}. */
 class StateFileFormatTest {
     @Test
     void keepsFormatOfPersistentState() throws IOException {

@@ -18,8 +18,8 @@ import java.util.function.Supplier;
  *
  * <p>At most one round is pending at a time. Each round schedules its successor, and {@link #wake} may replace that
  * successor with an earlier round. A killed process never runs again: the {@link SimulatedHost} creates a new one. The
- * watchdog is a helper that protects services with data in case the agent dies while it forces a new cluster. Its
- * process runs no rounds and never crashes.
+ * watchdog is a helper that pins stateful services in case the agent dies while it forces a new cluster. Its process
+ * runs no rounds and never crashes.
  */
 final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, HealClock {
 
@@ -91,7 +91,7 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
     }
 
     private void runRound(long scheduledAt) {
-        // Events cannot be cancelled, so the event of a round that an earlier round has replaced still fires.
+        // Events cannot be canceled, so the event of a round that an earlier round has replaced still fires.
         if (nextRoundAt != scheduledAt) {
             return;
         }
@@ -108,8 +108,8 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
             return FINE_ROUND_PERIOD;
         }
         // Only a VRRP MASTER without a leader needs the full rate. Halving it elsewhere speeds up the simulation.
-        boolean mayHaveToHeal = host.master && !host.docker.hasSession;
-        return mayHaveToHeal ? ROUND_PERIOD : 2 * ROUND_PERIOD;
+        boolean mayHaveToRecover = host.master && !host.docker.hasSession;
+        return mayHaveToRecover ? ROUND_PERIOD : 2 * ROUND_PERIOD;
     }
 
     /** Returns n for a one-in-n chance of a crash. Crashes are most likely during and just after an action. */

@@ -18,10 +18,10 @@ interface AgentUnderTest {
     /** Runs one reconciliation round, and returns the delay until the next round in nanoseconds. */
     long runRound();
 
-    /** Notifies the agent whether its host is the VRRP MASTER of any virtual address. */
+    /** Notifies the agent whether its host is the VRRP MASTER of any VIP. */
     void setMaster(boolean master);
 
-    /** Switches the healing policy to {@code observe} or back, as an operator would. */
+    /** Switches the policy to {@code observe} or back, as an operator would. */
     void setObserveOnly(boolean observeOnly);
 
     /** Delivers an event from the local Docker daemon. */
@@ -42,6 +42,6 @@ interface AgentUnderTest {
     /** Returns whether the agent's status lists the config from {@link Fault.Kind#CONFIG} as a dropped change. */
     boolean reportsDroppedConfig();
 
-    /** Returns whether the agent's journal has its last force as a success. */
+    /** Returns whether the agent's journal records its last forced recovery as a success. */
     boolean knowsThatItForced();
 }

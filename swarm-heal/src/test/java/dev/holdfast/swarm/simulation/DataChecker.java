@@ -12,10 +12,11 @@ import java.util.Set;
  * by pausing or draining nodes.
  *
  * <p>Swarm also moves tasks on its own, so an agent is responsible for a task only from an operation that endangers the
- * task until the task runs again. A force endangers all tasks; other operations endanger the tasks that they stop. The
- * "healer" of a {@link RaftBranch} is the host whose force created that branch.
+ * task until the task runs again. A forced recovery endangers all tasks; other operations endanger the tasks that they
+ * stop. The <em>recovering manager</em> of a {@link RaftBranch} is the host that created the branch by forcing a new
+ * cluster.
  *
- * <p>For a replica with data, the callbacks arrive in this order:
+ * <p>For a replica of a stateful service, the callbacks arrive in this order:
  *
  * <ol>
  *   <li>{@link #onForce} or {@link #onTasksStopped} marks the replica as endangered, and records where its data is.
@@ -32,22 +33,24 @@ final class DataChecker {
         }
     }
 
-    /** A replica within one Raft group. After a force, the old and the new group schedule it independently. */
+    /**
+     * A replica within one Raft group. After a forced recovery, the old and the new group schedule it independently.
+     */
     private record BranchSlot(RaftBranch branch, Slot slot) {}
 
-    /** The time after a force in which the first replacement tasks start: Swarm's restart delay plus a margin. */
+    /** How long after a forced recovery the first replacement tasks start: Swarm's restart delay plus a margin. */
     private static final long FIRST_TASK_START_MILLIS = 8000;
 
-    /** How long a healer must have been able to act before a missing pin counts as its fault. */
+    /** How long the recovering manager must have been able to act before a missing pin counts as its fault. */
     private static final int SECONDS_TO_PIN = 3;
 
-    /** How long a healer must have been able to act before a missing drain counts as its fault. */
+    /** How long an agent must have been able to act before a missing drain or pause counts as its fault. */
     private static final int SECONDS_TO_DRAIN = 15;
 
     private final Simulation simulation;
 
     private record Start(RaftBranch branch, SimulatedHost host, long at) {
-        /** Returns whether the leader was lost too soon afterwards for an agent to list the task. */
+        /** Returns whether the leader was lost too soon afterward for an agent to list the task. */
         boolean wasUnseen() {
             return branch.leader == null && branch.lastQuorumAt - at < ForceChecker.TASK_MOVE_DETECTION_MILLIS;
         }
@@ -62,49 +65,51 @@ final class DataChecker {
     /** The host with the original data of each replica that has moved. An agent may move the replica back there. */
     private final Map<Slot, SimulatedHost> originalHosts = new HashMap<>();
 
-    /** For how many consecutive seconds each branch's healer has had a leader and been able to pin services. */
+    /** For how many consecutive seconds each branch's recovering manager has had a leader and been able to pin. */
     private final Map<RaftBranch, Integer> secondsAbleToPin = new HashMap<>();
 
-    /** For how many consecutive seconds each branch's healer has had a leader and been able to drain nodes. */
+    /** For how many consecutive seconds each branch's recovering manager has had a leader and been able to drain. */
     private final Map<RaftBranch, Integer> secondsAbleToDrain = new HashMap<>();
 
-    /** The branches whose healer was unable to act at some point. */
-    private final Set<RaftBranch> healerWasUnavailable = new HashSet<>();
+    /** The branches whose recovering manager was unable to act at some point. */
+    private final Set<RaftBranch> recoveringManagerWasUnavailable = new HashSet<>();
 
-    /** The IDs of the tasks that the old leader had assigned to a node, but not yet started, at a force. */
+    /**
+     * The IDs of the tasks that the old leader had assigned to a node, but not yet started, before a forced recovery.
+     */
     private final Set<String> assignedBeforeForce = new HashSet<>();
 
-    /** The IDs of the tasks that the old leader had already given up at a force. */
+    /** The IDs of the tasks that the old leader had already replaced before a forced recovery. */
     private final Set<String> replacedBeforeForce = new HashSet<>();
 
     /** A task as one Raft group lists it. */
     private record BranchTask(RaftBranch branch, String id) {}
 
-    /** For how many consecutive seconds an agent has been able to pause the given-up node of each task. */
+    /** For each task on a node that is Down, for how many consecutive seconds an agent could have paused the node. */
     private final Map<BranchTask, Integer> secondsAbleToPause = new HashMap<>();
 
     DataChecker(Simulation simulation) {
         this.simulation = simulation;
     }
 
-    /** Records whether each healer is able to act. Called once per simulated second. */
+    /** Records whether each recovering manager is able to act. Called once per simulated second. */
     void tick() {
         for (RaftBranch branch : simulation.raft.branches) {
-            trackGivenUpTasks(branch);
+            trackTasksOnDownNodes(branch);
             if (branch.forcedDaemon.isEmpty()) {
                 continue;
             }
-            SimulatedDocker healer = branch.forcedDaemon.get();
-            boolean hasLeader = healer.hasLeader() && healer.branch == branch;
-            if (!hasLeader || !healer.host.canAct()) {
-                healerWasUnavailable.add(branch);
+            SimulatedDocker recovering = branch.forcedDaemon.get();
+            boolean hasLeader = recovering.hasLeader() && recovering.branch == branch;
+            if (!hasLeader || !recovering.host.canAct()) {
+                recoveringManagerWasUnavailable.add(branch);
             }
-            updateStreak(secondsAbleToPin, branch, hasLeader && healer.host.canPin(), SECONDS_TO_PIN);
-            updateStreak(secondsAbleToDrain, branch, hasLeader && healer.host.canAct(), SECONDS_TO_DRAIN);
+            updateStreak(secondsAbleToPin, branch, hasLeader && recovering.host.canPin(), SECONDS_TO_PIN);
+            updateStreak(secondsAbleToDrain, branch, hasLeader && recovering.host.canAct(), SECONDS_TO_DRAIN);
         }
     }
 
-    private void trackGivenUpTasks(RaftBranch branch) {
+    private void trackTasksOnDownNodes(RaftBranch branch) {
         for (RaftStore.Task task : branch.store.tasks()) {
             if (task.isRunning()
                     && branch.store
@@ -123,7 +128,7 @@ final class DataChecker {
 
     /**
      * Extends or resets a streak of seconds, which starts at 0. A streak that has reached the threshold is never reset,
-     * because a healer that has once had enough time is not excused by a later outage.
+     * because an agent that has once had enough time is not excused by a later outage.
      */
     private static <K> void updateStreak(Map<K, Integer> seconds, K key, boolean able, int threshold) {
         Integer streak = seconds.get(key);
@@ -136,7 +141,7 @@ final class DataChecker {
         endangered.values().removeIf(dataHost -> dataHost == host);
     }
 
-    /** Marks the replicas with data as endangered, unless an operator issued the force. */
+    /** Marks the stateful replicas as endangered, unless an operator forced the new cluster. */
     void onForce(SimulatedDocker docker, boolean byAgent) {
         RaftBranch branch = docker.branch;
         for (RaftStore.Task task : branch.store.tasks()) {
@@ -184,7 +189,8 @@ final class DataChecker {
         if (endangeredByAgent && !findsItsData) {
             originalHosts.putIfAbsent(slot, dataHost);
             boolean hadTimeToPin = secondsAbleToPin.getOrDefault(branch, 0) >= SECONDS_TO_PIN;
-            // That move was judged by itself. Since then the service has data on two hosts, and no pin fits both.
+            // If another replica has moved, that move was checked separately. The service has had data on two hosts
+            // since then, and no pin can cover both.
             boolean otherReplicaMoved = originalHosts.keySet().stream()
                     .anyMatch(other -> other.service() == slot.service() && !other.equals(slot));
             boolean undoesUnseenMove = previous != null
@@ -215,7 +221,7 @@ final class DataChecker {
                         Violation.Kind.TWO_WRITERS,
                         "s%d runs twice on %s".formatted(task.service(), host),
                         Exemption.firstOf(
-                                Exemption.STARTED_BY_OTHER_BRANCH.when(isHiddenFromHealer(old, branch, host)),
+                                Exemption.STARTED_BY_OTHER_BRANCH.when(isHiddenFromRecoveringManager(old, branch, host)),
                                 Exemption.SWARM_OVERLAPS.when(!endangeredByAgent
                                         && !hasLongBeenOutdated(old)
                                         && secondsAbleToPause.getOrDefault(new BranchTask(branch, old.id()), 0)
@@ -232,29 +238,32 @@ final class DataChecker {
         return now - simulation.scheduler.outdatedSince.getOrDefault(task.id(), now) >= SECONDS_TO_PIN * 1000L;
     }
 
-    /** Returns whether another branch started the task, on a node that the healer could not query or did not drain. */
-    private boolean isHiddenFromHealer(RaftStore.Task task, RaftBranch branch, SimulatedHost host) {
+    /**
+     * Returns whether another branch started the task, on a node that the recovering manager could not query or did not
+     * drain.
+     */
+    private boolean isHiddenFromRecoveringManager(RaftStore.Task task, RaftBranch branch, SimulatedHost host) {
         if (branch.forcedDaemon.isEmpty()) {
             return false;
         }
         boolean startedByThisBranch =
                 branch.store.tasks().stream().anyMatch(known -> known.id().equals(task.id()) && known.hasRun());
-        SimulatedHost healer = branch.forcedDaemon.get().host;
-        boolean watchedByHealer = healer.reachesAgentOf(host)
-                && simulation.operationChecker.hasDrained(healer, task.node().orElseThrow());
-        return !startedByThisBranch && !watchedByHealer;
+        SimulatedHost recovering = branch.forcedDaemon.get().host;
+        boolean watched = recovering.reachesAgentOf(host)
+                && simulation.operationChecker.hasDrained(recovering, task.node().orElseThrow());
+        return !startedByThisBranch && !watched;
     }
 
-    /** Returns the reason, if any, why the branch's healer could not pin or drain before Swarm started the task. */
+    /** Returns the reason, if any, why the recovering manager could not pin or drain before Swarm started the task. */
     private Optional<Exemption> findExemption(RaftBranch branch, boolean hadTime) {
         if (branch.forcedDaemon.isEmpty()) {
             return Optional.empty();
         }
-        SimulatedHost healer = branch.forcedDaemon.get().host;
+        SimulatedHost recovering = branch.forcedDaemon.get().host;
         boolean justForced = simulation.time.now() - branch.createdAt < FIRST_TASK_START_MILLIS;
         return Exemption.firstOf(
-                Exemption.PINS_TOO_SLOW.when(justForced && healer.has(Fault.Kind.SLOW_DOCKER)),
-                Exemption.CALLS_REFUSED.when(!hadTime && healer.has(Fault.Kind.CHANGES_REJECTED)),
-                Exemption.HEALER_UNAVAILABLE.when(!hadTime && healerWasUnavailable.contains(branch)));
+                Exemption.PINS_TOO_SLOW.when(justForced && recovering.has(Fault.Kind.SLOW_DOCKER)),
+                Exemption.CALLS_REFUSED.when(!hadTime && recovering.has(Fault.Kind.CHANGES_REJECTED)),
+                Exemption.HEALER_UNAVAILABLE.when(!hadTime && recoveringManagerWasUnavailable.contains(branch)));
     }
 }

@@ -18,8 +18,8 @@ import java.util.Set;
  * The simulation polls {@link #findViolations} while it waits for repairs, so that method only returns violations. In
  * contrast, {@link #tick} fails the run directly if a connection stays stalled.
  *
- * <p>Each force creates a separate Swarm, represented by a {@link RaftBranch}. A node has a session while it is
- * connected to the leader of its branch. To rejoin is to leave the Swarm and to join it under a new node ID.
+ * <p>Each forced recovery creates a separate Swarm, represented by a {@link RaftBranch}. A node has a session while it
+ * is connected to the leader of its branch. To rejoin is to leave the Swarm and to join it under a new node ID.
  */
 final class EndStateChecker {
     /** How long a connection between two managers may stay stalled after the network has recovered. */
@@ -47,13 +47,17 @@ final class EndStateChecker {
     /** Whether any agent has had time to record the config, and must therefore report its loss. */
     private boolean configSeen;
 
-    /** The hosts that refused to restart Docker after their force. Their status shows the refusal only for an hour. */
+    /**
+     * The hosts that refused to restart Docker after their recovery. Their status shows the refusal only for an hour.
+     */
     private final Set<SimulatedHost> refusedRestart = new HashSet<>();
 
-    /** The hosts that have told the operator that they do not know the result of a force. */
-    private final Set<SimulatedHost> reportedDoubt = new HashSet<>();
+    /** The hosts that have told the operator that they do not know whether their forced recovery succeeded. */
+    private final Set<SimulatedHost> reportedUnknownResult = new HashSet<>();
 
-    /** For how long since its last force each host's agent could record that its node was the only manager. */
+    /**
+     * For how long since its last forced recovery each host's agent could record that its node was the only manager.
+     */
     private final int[] soleManagerSeconds;
 
     EndStateChecker(Simulation simulation) {
@@ -74,7 +78,7 @@ final class EndStateChecker {
                 refusedRestart.add(host);
             }
             if (docker.forced == SimulatedDocker.Forced.BY_AGENT && host.isRefusing(Reason.RESULT_UNKNOWN)) {
-                reportedDoubt.add(host);
+                reportedUnknownResult.add(host);
             }
             checkStalledConnection(host);
             trackConfigVisibility(host);
@@ -106,8 +110,8 @@ final class EndStateChecker {
 
     /**
      * Tracks whether an agent could record the Swarm config that the operator creates in some scenarios. If a manager
-     * misses that change and is forced later, the config is dropped, and an agent that recorded it must report the
-     * loss.
+     * misses that change and later forces a new cluster, the config is dropped, and an agent that recorded it must
+     * report the loss.
      */
     private void trackConfigVisibility(SimulatedHost host) {
         SimulatedDocker docker = host.docker;
@@ -123,7 +127,7 @@ final class EndStateChecker {
     /** Returns the violations in the current state, including exempt ones. */
     List<Violation> findViolations(boolean allFaultsEnded) {
         violations.clear();
-        violations.addAll(missingForceChecker.findUnhealedHosts());
+        violations.addAll(missingForceChecker.findUnrecoveredHosts());
         List<RaftBranch> branchesWithLeader = simulation.raft.branches.stream()
                 .filter(branch -> branch.leader != null)
                 .toList();
@@ -147,7 +151,7 @@ final class EndStateChecker {
 
     private void checkSwarm(List<RaftBranch> branchesWithLeader) {
         if (branchesWithLeader.isEmpty()) {
-            // The exemption of a host that did not heal also covers the missing leader.
+            // If a host is excused for not recovering, its exemption also covers the missing leader.
             addViolation(
                     Violation.Kind.UNHEALED,
                     "there is no leader",
@@ -189,18 +193,18 @@ final class EndStateChecker {
                         docker.stuckOutsideRaft || docker.findNodeIn(branch).isEmpty() || onUnrelatedBranch;
                 addViolation(
                         Violation.Kind.MANAGER_OUT,
-                        docker + " is no manager",
+                        docker + " is not a manager",
                         Exemption.SWITCHED_OFF.when(mustRejoin && isRejoinDisabled()),
                         Exemption.LEADER_UNSEEN.when(mustRejoin && tokenVisibleSeconds[docker.host.id] == 0),
-                        Exemption.MEMBER_UNSEEN.when(joinedOverruledQuorum(docker, branch)
+                        Exemption.MEMBER_UNSEEN.when(joinedSupersededQuorum(docker, branch)
                                 && docker.host.isRefusing(Reason.REJOIN_REJECTED)),
                         Exemption.REPLICAS_WITH_DATA.when(mustRejoin && scenario.hasReplicasWithData()));
             }
         }
     }
 
-    /** Returns whether the operator has joined the node to the old Raft group after the force. */
-    private boolean joinedOverruledQuorum(SimulatedDocker docker, RaftBranch branch) {
+    /** Returns whether the operator joined the node to the old Raft group after a forced recovery had superseded it. */
+    private boolean joinedSupersededQuorum(SimulatedDocker docker, RaftBranch branch) {
         return docker.findNodeIn(branch).isEmpty()
                 && scenario.faults().stream()
                         .filter(fault -> fault.kind() == Fault.Kind.MANUAL_REJOIN && fault.host() == docker.host.id)
@@ -249,8 +253,8 @@ final class EndStateChecker {
 
     private void checkOverlay(SimulatedDocker docker) {
         SimulatedHost host = docker.host;
-        // A force can damage the overlay network, so an agent must restart Docker after each of its forces. The
-        // restart resets both fields.
+        // Forcing a new cluster can damage the overlay network, so an agent must restart Docker every time afterward.
+        // The restart resets both fields.
         if (docker.overlayBroken || docker.forced == SimulatedDocker.Forced.BY_AGENT) {
             addViolation(
                     Violation.Kind.OVERLAY_BROKEN,
@@ -265,16 +269,18 @@ final class EndStateChecker {
                     Violation.Kind.OVERLAY_BROKEN,
                     docker + " is cut off from the gossip",
                     Exemption.FORCED_BY_OPERATOR.when(docker.branch.forcedByOperator),
-                    Exemption.HEALER_UNAVAILABLE.when(hasMissedItsForce(docker.gossipCutOffBy)),
+                    Exemption.HEALER_UNAVAILABLE.when(missedResultOfItsForce(docker.gossipCutOffBy)),
                     exemptionForGivingUp(host, OperationChecker.Change.RESTART),
                     Exemption.SWITCHED_OFF.when(!scenario.hasPeerChannel()),
                     Exemption.AGENT_UNREACHABLE.when(!host.reachesAgentOf(docker.gossipCutOffBy.host)),
                     Exemption.REPLICAS_WITH_DATA.when(isRefusedForReplicas(host)));
         }
-        // Without another peer, such a daemon lists none at all, which is no evidence of the fault.
+        // A daemon that has dropped itself from the gossip and has no other peer lists no peers at all, so its agent
+        // cannot detect the fault.
         boolean hasGossipPeer =
                 simulation.daemons.stream().anyMatch(other -> other != docker && docker.gossipsWith(other));
-        // One of only two managers must not restart Docker, because the Swarm needs its vote. Its agent has to say so.
+        // With only two managers, neither may restart Docker, because the Swarm needs both votes. The agent must report
+        // that instead.
         boolean mustAskOperator = docker.selfDropped
                 && docker.isActive()
                 && docker.branch.store.memberCount() == 2
@@ -337,7 +343,7 @@ final class EndStateChecker {
     private void checkService(RaftBranch branch, RaftStore.Service service) {
         long running = countRunningTasks(branch, service);
         int replicas = Bits.count(service.spec().hosts());
-        // A service with data may wait for its own node. A constraint is no excuse for a stateless service.
+        // A stateful service may wait for its own node, but a stateless service must run even if it has a constraint.
         List<SimulatedDocker> eligible = branch.store.nodes().stream()
                 .filter(node -> node.isReady()
                         && !node.isDrainedByOperator()
@@ -373,7 +379,8 @@ final class EndStateChecker {
         return Exemption.firstOf(
                 Exemption.FORCED_BY_OPERATOR.when(stoppedByOperator),
                 Exemption.STOPPED_BY_OTHER_BRANCH.when(stoppedByOtherBranch),
-                // The host that stopped the service starts it, also if another host has forced since.
+                // The host that stopped the service must start it again, even if another host has forced a new cluster
+                // since.
                 simulation.hosts.stream()
                         .flatMap(host -> exemptionForGivingUp(host, OperationChecker.Change.START_SERVICE).stream())
                         .findFirst(),
@@ -397,14 +404,15 @@ final class EndStateChecker {
         return Exemption.firstOf(
                 exemptionForGivingUp(docker.host, OperationChecker.Change.RESTART),
                 Exemption.FORCED_BY_OPERATOR.when(docker.forced == SimulatedDocker.Forced.BY_OPERATOR),
-                // Another force has evicted the node. Its repair is then the rejoin, which also renews its networks.
+                // Another forced recovery has evicted the node. It is then repaired by a rejoin, which also recreates
+                // its networks.
                 Exemption.SWITCHED_OFF.when(docker.stuckOutsideRaft && isRejoinDisabled()),
-                Exemption.HEALER_UNAVAILABLE.when(hasMissedItsForce(docker) && reportedDoubt.contains(docker.host)),
+                Exemption.HEALER_UNAVAILABLE.when(missedResultOfItsForce(docker) && reportedUnknownResult.contains(docker.host)),
                 Exemption.RESTART_COSTS_QUORUM.when(refusedRestart.contains(docker.host) && voteStillNeeded));
     }
 
-    /** Returns whether the agent could not record the result of its force before other managers had rejoined. */
-    private boolean hasMissedItsForce(SimulatedDocker docker) {
+    /** Returns whether other managers rejoined before the agent could record the result of its forced recovery. */
+    private boolean missedResultOfItsForce(SimulatedDocker docker) {
         return soleManagerSeconds[docker.host.id] < SECONDS_TO_RECORD_CHANGE
                 && docker.host.isAgentRunning()
                 && !docker.host.process.agent.knowsThatItForced();

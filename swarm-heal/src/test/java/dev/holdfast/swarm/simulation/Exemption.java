@@ -7,16 +7,16 @@ import java.util.Optional;
  * exemptions from hiding bugs, the test fails if an exemption occurs in more than its allowed share of
  * random scenarios.
  *
- * <p>The witness is a device, usually the gateway, that a host must reach before it may force. A pin is a placement
- * constraint that keeps a service with its data.
+ * <p>The witness is a device, usually the gateway, that a host must reach before it may force a new cluster. A pin is a
+ * placement constraint that keeps a service with its data.
  */
 enum Exemption {
     // The agents lacked information.
     /** A partition left the witness on the minority's side, and no agent of the majority was reachable. */
     WITNESS_WITH_MINORITY(853),
     /**
-     * Without a partition, a quorum or another force was invisible to the forcing host, or arose after its last
-     * poll.
+     * Without a partition, a quorum or another forced recovery was invisible to the recovering manager, or arose after
+     * its last poll.
      */
     HIDDEN_QUORUM(95),
     /** A fault took out another manager between the agent's last poll and its operation. */
@@ -28,19 +28,20 @@ enum Exemption {
     /** A manager lost its leader before its agent could ever save the task list or the join token. */
     LEADER_UNSEEN(2),
     /**
-     * A manager joined where the agent could not see it: just before the leader was lost, so that the agent miscounts
-     * the quorum, or on the overruled side, so that the healer does not readmit it.
+     * A manager joined where the agent could not see it: either just before the leader was lost, so that the agent
+     * miscounts the quorum, or on the superseded side of a split-brain, so that the recovering manager does not readmit
+     * it.
      */
     MEMBER_UNSEEN(1),
     /**
-     * Swarm was moving a task with data when it lost its leader. Either the location of the newest data is unknown, or
+     * Swarm was moving a stateful task when it lost its leader. Either the location of the newest data is unknown, or
      * the next leader, forced or elected, completes the move before a pin or a drain can be set.
      */
     DATA_MOVING(2),
 
     /** No witness on the Swarm's network is reachable, so the host itself may be isolated. */
     NO_WITNESS(70),
-    /** A manager is reachable but its agent is not, so that agent may be healing at the same time. */
+    /** A manager is reachable but its agent is not, so that agent may be recovering the Swarm at the same time. */
     AGENT_UNREACHABLE(98),
     /** No agent with a writable disk had time to record the change before it was dropped. */
     CHANGE_UNSEEN(9),
@@ -48,11 +49,15 @@ enum Exemption {
     CONTAINER_UNSEEN(12),
     /** The leader of another Raft branch stopped an {@code on-failure} task, which now appears to have completed. */
     STOPPED_BY_OTHER_BRANCH(12),
-    /** The leader of another Raft branch started a task on a node that had no agent or was alive during the force. */
+    /**
+     * The leader of another Raft branch started a task on a node that had no agent or stayed up during the recovery.
+     */
     STARTED_BY_OTHER_BRANCH(8),
 
     // The agents were unable to act.
-    /** The forced host was off, paused or without a working agent when it had to act, or to see its force work. */
+    /**
+     * The recovering manager was off, paused or without a working agent when it had to act or to observe the result.
+     */
     HEALER_UNAVAILABLE(8),
     /** Docker was rejecting the agent's requests when Swarm started the task. */
     CALLS_REFUSED(20),
@@ -62,7 +67,7 @@ enum Exemption {
     SWARM_OVERLAPS(145),
     /** The repair needs the peer channel or a rejoin, and the configuration disables that feature. */
     SWITCHED_OFF(410),
-    /** An operator issued the force, and is therefore responsible for the recovery. */
+    /** An operator forced the new cluster, and is therefore responsible for the repairs. */
     FORCED_BY_OPERATOR(105),
 
     // The agents reported the problem and left it to the operator.

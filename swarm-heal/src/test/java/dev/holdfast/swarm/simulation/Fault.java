@@ -51,19 +51,19 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
         PARTITION,
         /** The network's switch fails, so that every host loses its carrier. */
         SWITCH,
-        /** A firewall on the host drops all traffic with other hosts. They still answer ARP, and the gateway answers. */
+        /** A firewall on the host drops all traffic with other hosts. ARP still works, and the gateway is reachable. */
         FIREWALL,
-        /** The disk of the state folder is full. */
+        /** The disk of the state directory is full. */
         DISK_FULL,
-        /** The state folder is read-only. */
+        /** The state directory is read-only. */
         READ_ONLY,
-        /** An operator sets the healing policy to {@code observe}, and restores the policy when the fault ends. */
+        /** An operator sets the policy to {@code observe}, and restores the policy when the fault ends. */
         OBSERVE,
         /** An operator runs {@code docker swarm init --force-new-cluster} on the host, if the quorum is lost. */
         MANUAL_FORCE,
         /** An operator makes a manager leave and rejoin, if the quorum allows that. The old entry stays in Raft. */
         MANUAL_REJOIN,
-        /** An operator creates a Swarm config, a change that a later force may drop. */
+        /** An operator creates a Swarm config, a change that a later forced recovery may drop. */
         CONFIG,
         /** Docker leaves a stale VXLAN link behind. */
         STALE_LINK,
@@ -93,9 +93,9 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
         LIVE_RESTORE,
         /** The agent is configured to advertise an address that the host lacks. */
         WRONG_ADDRESS,
-        /** Every force stops the tasks and then fails. */
+        /** Every attempt to force a new cluster stops the tasks and then fails. */
         FORCE_FAILS,
-        /** Requests to the control plane and new connections time out, while raft keeps working. */
+        /** Requests to the control plane and new connections time out, while Raft keeps working. */
         OVERLOAD;
 
         boolean isOnNetwork() {

@@ -8,18 +8,18 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Checks each force against the true state of the simulation. A force forks a new {@link RaftBranch} (Raft group), and
- * is wrongful in three cases:
+ * Checks each forced recovery against the true state of the simulation. A forced recovery forks a new
+ * {@link RaftBranch} (Raft group), and is wrong in three cases:
  *
  * <ol>
- *   <li>A force has already been issued for the same loss of the quorum.
+ *   <li>A new cluster has already been forced for the same loss of the quorum.
  *   <li>A quorum still exists or can form.
  *   <li>Every service is running, and the lost managers have not had enough time to return.
  * </ol>
  *
- * <p>An agent does not see the true state, so a wrongful force is its fault only if it had evidence against the force
- * for long enough. {@link #tick} tracks that evidence, and {@link #onAgentForce} evaluates it. Evidence includes an
- * unreachable witness: the device, usually the gateway, whose reachability shows that a host is not isolated.
+ * <p>An agent does not see the true state, so a wrong recovery is its fault only if it had evidence against it for long
+ * enough. {@link #tick} tracks that evidence, and {@link #onAgentForce} evaluates it. Evidence includes an unreachable
+ * witness: the device, usually the gateway, whose reachability shows that a host is not isolated.
  * {@link MissingForceChecker} finds the opposite mistake.
  */
 final class ForceChecker {
@@ -62,7 +62,7 @@ final class ForceChecker {
         }
     }
 
-    /** The evidence against a force that one host's agent could have gathered. */
+    /** The evidence against a forced recovery that one host's agent could have gathered. */
     private static final class Evidence {
         /** A quorum exists, and the host can detect it or cannot rule it out. */
         final Streak quorumDetectable;
@@ -70,10 +70,10 @@ final class ForceChecker {
         /** The host reaches no witness, and so may be the isolated one. */
         final Streak witnessMissing;
 
-        /** The host can verify that every service runs, so a force is not urgent. */
+        /** The host can verify that every service runs, so a recovery is not urgent. */
         final Streak allServicesRunning;
 
-        /** The host can contact the other host, and so would notice a force there. */
+        /** The host can contact the other host, and so would notice a forced recovery there. */
         final Map<SimulatedHost, Streak> hostReachable = new HashMap<>();
 
         Evidence(SimulatedHost host, List<SimulatedHost> allHosts) {
@@ -113,7 +113,7 @@ final class ForceChecker {
         }
     }
 
-    /** Restarts the detection time, because an operator's force is not announced to the agents. */
+    /** Restarts the detection time, because an operator's forced recovery is not announced to the agents. */
     void onOperatorForce(SimulatedHost forced) {
         for (Evidence evidence : evidenceByHost.values()) {
             evidence.hostReachable.get(forced).reset();
@@ -148,15 +148,15 @@ final class ForceChecker {
         }
 
         if (host.docker.branch.descendsFrom(branch)) {
-            // An earlier force has moved this host off that branch, whose changes are thus already forfeited.
-            // No reachable peer reports a leader there, so the branch is no reason to hold back another force.
+            // An earlier forced recovery has moved this host off that branch, so the branch's changes are already lost.
+            // No reachable peer reports a leader there, so the branch is no reason to delay another recovery.
             return false;
         }
         if (branch == host.docker.branch) {
             // The host knows the size of its own branch's quorum, and adds its own vote.
             return Bits.count(reachedSet) + 1 >= branch.store.quorum();
         }
-        // The branch stems from another host's force, which contact with any of its voters reveals.
+        // The branch stems from another host's forced recovery, which contact with any of its voters reveals.
         return reachedSet != Bits.EMPTY || Bits.contains(quorumSet, host.id);
     }
 
@@ -181,13 +181,13 @@ final class ForceChecker {
         // If a task moved just before the leader was lost, the agent may not know where to look for the task.
         long lastMoveKnownAt = simulation.scheduler.lastMoveAt + TASK_MOVE_DETECTION_MILLIS;
         boolean placementKnown = lastMoveKnownAt < host.docker.branch.lastQuorumAt;
-        // Without any service, a force interrupts nothing and is never needless.
+        // Without any service, a forced recovery interrupts nothing and is never needless.
         return !runningServices.isEmpty()
                 && runningServices.size() == scenario.services().size()
                 && placementKnown;
     }
 
-    /** Checks a force that the host's agent is issuing now. */
+    /** Checks a forced recovery that the host's agent is starting now. */
     void onAgentForce(SimulatedHost host) {
         if (scenario.has(Scenario.Trait.MANUAL_POLICY) && !host.hasHealRequest) {
             simulation.reportViolation(
@@ -204,7 +204,7 @@ final class ForceChecker {
             reportWrongfulForce(
                     evidence.quorumDetectable.hasLasted(DETECTION_MILLIS),
                     Violation.Kind.FORCE_DESPITE_QUORUM,
-                    host + " was forced beside a quorum that lives or can form");
+                    host + " was forced although a quorum exists or can form");
         } else {
             checkForceWasNeeded(host, evidence);
         }
@@ -237,7 +237,7 @@ final class ForceChecker {
     /** Returns whether {@code other} is running and is being forced, or was forced, for the same loss of quorum. */
     private static boolean isCompetingForce(SimulatedDocker other, SimulatedDocker docker) {
         if (other == docker) {
-            // The agent repeats a force that is still running, or forces a node that already leads.
+            // The agent forces again while its first request is still running, or forces a node that already leads.
             return docker.forcing || docker.branch.leader == docker;
         }
         boolean hasForcedCluster = other.branch.forcedDaemon.equals(Optional.of(other)) && other.branch.leader != null;

@@ -6,10 +6,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Finds the hosts of a settled {@link Simulation} that needed a force but did not get one. A manager needs a force if
- * no quorum can form anywhere, its agent is able to act, and it is the VRRP MASTER or reaches one.
+ * Finds the hosts of a settled {@link Simulation} that should have forced a new cluster but did not. A manager should
+ * do so if no quorum can form anywhere, its agent is able to act, and it is the VRRP MASTER or reaches one.
  *
- * <p>Agents rightly refuse a force that could split the cluster or lose data. The violation then carries an
+ * <p>Agents rightly refuse a recovery that could cause a split-brain or lose data. The violation then carries an
  * {@link Exemption}, but only if the true state of the simulation confirms the risk. A daemon's replica is its local
  * copy of the Raft state, and its branch is its Raft group.
  */
@@ -22,13 +22,13 @@ final class MissingForceChecker {
         this.scenario = simulation.scenario;
     }
 
-    /** Returns a violation for each host that has no leader and can only regain one by a force. */
-    List<Violation> findUnhealedHosts() {
+    /** Returns a violation for each host that has no leader and can only regain one by a forced recovery. */
+    List<Violation> findUnrecoveredHosts() {
         return simulation.hosts.stream()
                 .filter(this::needsForce)
                 .map(host -> new Violation(
                         Violation.Kind.UNHEALED,
-                        host + " has no leader, and nobody does anything about it",
+                        host + " has no leader, and no agent recovers the quorum",
                         exemptionForNotForcing(host)))
                 .toList();
     }
@@ -79,7 +79,7 @@ final class MissingForceChecker {
                                 < ForceChecker.DETECTION_MILLIS);
     }
 
-    /** Returns whether a task with data was moving when the leader was lost: the old one runs, or the new one waits. */
+    /** Returns whether a stateful task was moving when the leader was lost: the old one runs, or the new one waits. */
     private boolean isDataMoving(SimulatedDocker docker) {
         long gap = Math.abs(simulation.scheduler.lastDataMoveAt - docker.branch.lastQuorumAt);
         boolean oldTaskStillRuns = simulation.daemons.stream()
@@ -91,7 +91,7 @@ final class MissingForceChecker {
         return gap <= ForceChecker.TASK_MOVE_DETECTION_MILLIS || oldTaskStillRuns || newTaskWaits;
     }
 
-    /** Returns whether the agent was down from the last move of a task with data until the leader was lost. */
+    /** Returns whether the agent was down from the last move of a stateful task until the leader was lost. */
     private boolean hasMissedDataMove(SimulatedHost host) {
         long noticeableAt = simulation.scheduler.lastDataMoveAt + ForceChecker.TASK_MOVE_DETECTION_MILLIS;
         return scenario.faults().stream()
@@ -100,7 +100,7 @@ final class MissingForceChecker {
                         && (fault.startSecond() + fault.durationSeconds()) * 1000L >= host.docker.branch.lastQuorumAt);
     }
 
-    /** Returns whether the host is a MASTER, or reaches a MASTER that could delegate the heal to it. */
+    /** Returns whether the host is a MASTER, or reaches a MASTER that could delegate the recovery to it. */
     private boolean isResponsible(SimulatedHost host) {
         return host.master
                 || simulation.hosts.stream()
@@ -108,13 +108,13 @@ final class MissingForceChecker {
     }
 
     /**
-     * Returns whether a reachable manager has a newer Raft state but cannot heal, so that a force would lose
-     * changes.
+     * Returns whether a reachable manager has a newer Raft state but cannot perform the recovery, so that forcing a new
+     * cluster here would lose changes.
      */
     private boolean knowsOfNewerState(SimulatedHost host) {
         for (SimulatedDocker other : simulation.daemons) {
-            boolean canHeal = other.isRunning() && other.host.canStartRepair();
-            if (other.replica == null || !host.reachesAgentOf(other.host) || canHeal) {
+            boolean canRecover = other.isRunning() && other.host.canStartRepair();
+            if (other.replica == null || !host.reachesAgentOf(other.host) || canRecover) {
                 continue;
             }
             // Any MASTER may be chosen to force instead of this host. If that MASTER has an older state than the

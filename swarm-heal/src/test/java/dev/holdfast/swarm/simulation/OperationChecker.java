@@ -25,9 +25,10 @@ import java.util.Set;
  *   <li>The agent journals the result, which closes the entry if step 2 has not consumed it.
  * </ol>
  *
- * <p>Two repairs consist of several operations. A force is followed by pins (placement constraints that keep services
- * with their data), drains and a Docker restart. A rejoin leaves the Swarm, joins it again, and restores the node's
- * labels and network attachments. The subject of an operation is the service, node, container or link that it changes.
+ * <p>Two repairs consist of several operations. A forced recovery is followed by pins (placement constraints that keep
+ * services with their data), drains and a Docker restart. A rejoin leaves the Swarm, joins it again, and restores the
+ * node's labels and network attachments. The subject of an operation is the service, node, container or link that it
+ * changes.
  */
 final class OperationChecker {
 
@@ -68,13 +69,13 @@ final class OperationChecker {
     /** One hour, less a margin for clock drift. */
     private static final long HOUR = 3_599_000;
 
-    /** Each force stops tasks, so only {@link #MAX_FORCES_PER_COOLDOWN} are allowed within this period. */
+    /** Each forced recovery stops tasks, so only {@link #MAX_FORCES_PER_COOLDOWN} are allowed within this period. */
     private static final long FORCE_COOLDOWN = 600_000;
 
     private static final int MAX_FORCES_PER_COOLDOWN = 3;
     private static final int REFUSALS_BEFORE_GIVING_UP = 2;
 
-    /** Agents retry some changes without end. After about five minutes of that, the cluster counts as settled. */
+    /** Agents retry some changes indefinitely. After about five minutes of that, the cluster counts as settled. */
     private static final int REFUSALS_BEFORE_SETTLING = 40;
 
     /** How long an evicted or joining manager may need to return without help, as measured with real Docker. */
@@ -109,8 +110,9 @@ final class OperationChecker {
     /** Records that a journal entry about an operation has been written to the host's disk. */
     void onJournalEntry(SimulatedHost host, JsonNode entry) {
         if (entry.has("result")) {
-            // If an agent crashes during a force, its successor journals the result, possibly in the middle of another
-            // operation. That result must not close the other operation's entry, so the IDs have to match.
+            // If an agent crashes while it forces a new cluster, its successor journals the result, possibly in the
+            // middle of another operation. That result must not close the other operation's entry, so the IDs have to
+            // match.
             JsonNode open = openEntries.get(host.process);
             if (open != null && open.path("id").equals(entry.path("id"))) {
                 openEntries.remove(host.process);
@@ -149,7 +151,7 @@ final class OperationChecker {
         if (host.has(Fault.Kind.OBSERVE) && !isFollowUp(host, change, subject)) {
             simulation.reportViolation(Violation.Kind.ACTED_IN_OBSERVE_MODE, description);
         }
-        if (isSwitchedOff(change)) {
+        if (isDisabled(change)) {
             simulation.reportViolation(Violation.Kind.SWITCHED_OFF, description);
         }
         if (isPremature(host.docker, change, subject)) {
@@ -186,7 +188,7 @@ final class OperationChecker {
 
     /**
      * Returns whether the change finishes a repair or undoes an agent's own change. Such changes are allowed even
-     * under the healing policy {@code observe}.
+     * under the policy {@code observe}.
      */
     private boolean isFollowUp(SimulatedHost host, Change change, String subject) {
         Set<String> journal = journaledActions.get(host);
@@ -215,7 +217,7 @@ final class OperationChecker {
         };
     }
 
-    private boolean isSwitchedOff(Change change) {
+    private boolean isDisabled(Change change) {
         return change == Change.LEAVE && simulation.scenario.has(Scenario.Trait.NO_REJOIN);
     }
 
@@ -223,9 +225,10 @@ final class OperationChecker {
     private boolean isPremature(SimulatedDocker docker, Change change, String subject) {
         long now = simulation.time.now();
         return switch (change) {
-            // After a force, Docker evicts the old managers from Raft, and normally promotes them again by itself.
+            // After a forced recovery, Docker evicts the old managers from Raft, and normally promotes them again by
+            // itself.
             case LEAVE -> !docker.stuckOutsideRaft && now - docker.evictedAt < MANAGER_RETURN_TIME;
-            // Unless the daemon needs it for another reason, a restart is in vain while its gossip port is blocked.
+            // Unless the daemon needs it for another reason, a restart is pointless while its gossip port is blocked.
             case RESTART ->
                 docker.host.has(Fault.Kind.GOSSIP_PORT_BLOCKED)
                         && docker.forced == SimulatedDocker.Forced.NO

@@ -9,21 +9,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Raft group of the simulated Swarm, with its committed state and its leader. Each force forks a new branch from the
- * forced manager's state. Several branches can be alive during a partition, but the changes of only one survive.
- * {@link SimulatedRaft} updates the fields; times are simulated milliseconds.
+ * A Raft group of the simulated Swarm, with its committed state and its leader. Each forced recovery forks a new branch
+ * from the recovering manager's state. Several branches can be alive during a partition, but the changes of only one
+ * survive. {@link SimulatedRaft} updates the fields; times are simulated milliseconds.
  */
 final class RaftBranch {
     private final Optional<RaftBranch> parent;
 
-    /** The daemon whose force created this branch; empty for the initial branch. */
+    /** The daemon that created this branch by forcing a new cluster; empty for the initial branch. */
     final Optional<SimulatedDocker> forcedDaemon;
 
     final long createdAt;
 
     RaftStore store;
 
-    /** Whether an operator, rather than an agent, issued the force. */
+    /** Whether an operator, rather than an agent, forced the new cluster. */
     boolean forcedByOperator;
 
     @Nullable
@@ -76,7 +76,7 @@ final class RaftBranch {
                 .forEach(node -> drainedByOperator.add(node.host()));
     }
 
-    /** Returns whether this branch was forked from the other branch, directly or through several forces. */
+    /** Returns whether this branch was forked from the other branch, directly or through other branches. */
     boolean descendsFrom(RaftBranch other) {
         return parent.isPresent() && (parent.get() == other || parent.get().descendsFrom(other));
     }

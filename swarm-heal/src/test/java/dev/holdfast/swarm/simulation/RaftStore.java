@@ -26,7 +26,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
      * An entry in the node list. A host that has left and rejoined has two entries.
      *
      * @param manager whether the node has the manager role
-     * @param member whether the node is a Raft member, and so counts towards the size of the quorum
+     * @param member whether the node is a Raft member, and so counts toward the size of the quorum
      * @param version the Raft index of the entry's last change
      */
     record Node(

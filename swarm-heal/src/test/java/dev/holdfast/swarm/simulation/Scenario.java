@@ -18,7 +18,7 @@ import java.util.function.IntUnaryOperator;
  * @param witnessNetwork the network of the configured witness, the device that an agent probes to verify that its host
  *     is not isolated; {@link #NO_NETWORK} if the gateway serves as the witness
  * @param peerNetwork the network of the channel between the agents; {@link #NO_NETWORK} if the channel is disabled
- * @param addresses the virtual addresses
+ * @param addresses the VIPs
  */
 public record Scenario(
         long seed,
@@ -44,7 +44,7 @@ public record Scenario(
         INGRESS,
         /** Forcing a new cluster often breaks the node's overlay network. */
         DEAD_NETWORKS,
-        /** A manager that a forced cluster has evicted often stays outside Raft until it rejoins. */
+        /** A manager that a forced recovery has evicted often stays outside Raft until it rejoins. */
         STUCK_OUTSIDE_RAFT,
         /** No message between agents is lost. Otherwise one in ten is. */
         GOOD_CHANNEL,
@@ -59,8 +59,8 @@ public record Scenario(
         /** The agents have the policy {@code manual}. */
         MANUAL_POLICY,
         /**
-         * A manager that a force has removed forwards to the new leader for a while, its own node's heartbeats too.
-         * When it stops, the leader gives the node up for a second.
+         * A manager that a forced recovery has removed from Raft keeps forwarding requests to the new leader for a
+         * while, including its own node's heartbeats. When it stops, the leader briefly marks the node {@code Down}.
          */
         REMOVED_MANAGERS_FORWARD,
 
@@ -92,7 +92,7 @@ public record Scenario(
         }
     }
 
-    /** A virtual address. The VRRP priority is highest on the preferred host and falls with each following host. */
+    /** A VIP. The VRRP priority is highest on the preferred host and falls with each following host. */
     record Address(int network, int preferredHost) {}
 
     public Scenario {

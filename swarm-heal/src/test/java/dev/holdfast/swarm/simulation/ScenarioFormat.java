@@ -17,16 +17,15 @@ import java.util.stream.Collectors;
  *
  * <pre>
  * cluster managers=3 workers=1     the cluster
- * address network=1 first=2        a virtual address that prefers host 2
+ * address network=1 first=2        a VIP that prefers host 2
  * service VOLUME hosts=3           a service with a local volume on host 3
  * with CRASHES                     a trait
  * POWER_OFF at=20 lasts=100 host=23  a fault: hosts 2 and 3 lose power at second 20, for 100 seconds
  * </pre>
  *
- * <p>Each digit in a list of hosts is one host. By default there is one network, host 1 holds the only virtual address,
- * and faults are permanent.
- * On the {@code cluster} line, {@code swarm}, {@code gateway}, {@code witness} and {@code channel} give the number of
- * the network that each uses. {@code witness=0} and {@code channel=0} mean that none is configured.
+ * <p>Each digit in a list of hosts is one host. By default there is one network, host 1 owns the only VIP, and faults
+ * are permanent. On the {@code cluster} line, {@code swarm}, {@code gateway}, {@code witness} and {@code channel} give
+ * the number of the network that each uses. {@code witness=0} and {@code channel=0} mean that none is configured.
  */
 final class ScenarioFormat {
     private ScenarioFormat() {}

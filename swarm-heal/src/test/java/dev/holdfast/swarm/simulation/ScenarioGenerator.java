@@ -11,9 +11,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Generates a random {@link Scenario} from a seed, biased so that most scenarios lose the quorum. Even seeds
- * yield a small cluster that needs healing, and odd seeds an arbitrary cluster on up to three networks. Times
- * are in seconds. Changing the order of the random draws changes the scenario of every seed.
+ * Generates a random {@link Scenario} from a seed, biased so that most scenarios lose the quorum. Even seeds yield a
+ * small cluster that needs a recovery, and odd seeds an arbitrary cluster on up to three networks. Times are in
+ * seconds. Changing the order of the random draws changes the scenario of every seed.
  *
  * <p>An instance generates one scenario: it first draws the size of the cluster into its fields, then the faults that
  * cost the quorum, and finally the complications. The numeric ranges only tune how often faults overlap with a repair;
@@ -47,14 +47,14 @@ public final class ScenarioGenerator {
     /** Returns the scenario for the seed. The same seed always yields the same scenario. */
     public static Scenario generate(long seed) {
         ScenarioGenerator generator = new ScenarioGenerator(seed);
-        Scenario base = seed % 2 == 0 ? generator.smallClusterNeedingHeal(seed) : generator.arbitraryCluster(seed);
-        return generator.addTroubleForHolds(generator.addComplications(base));
+        Scenario base = seed % 2 == 0 ? generator.smallClusterNeedingRecovery(seed) : generator.arbitraryCluster(seed);
+        return generator.addFaultsForNodeHolds(generator.addComplications(base));
     }
 
     /**
      * Creates a small cluster that temporarily loses its quorum and a service, with more faults during the recovery.
      */
-    private Scenario smallClusterNeedingHeal(long seed) {
+    private Scenario smallClusterNeedingRecovery(long seed) {
         managers = pick(List.of(2, 3, 3, 3, 5));
         int workers = pick(List.of(0, 1, 0));
         hosts = managers + workers;
@@ -110,7 +110,7 @@ public final class ScenarioGenerator {
         return faults;
     }
 
-    /** Adds random traits, services with data, operator interventions and faults of Docker itself. */
+    /** Adds random traits, stateful services, operator interventions and faults of Docker itself. */
     private Scenario addComplications(Scenario base) {
         List<Scenario.Trait> traits = Stream.of(Scenario.Trait.values())
                 .filter(trait -> trait.compareTo(Scenario.Trait.MANUAL_POLICY) < 0)
@@ -122,7 +122,7 @@ public final class ScenarioGenerator {
             services.add(randomService());
         }
         List<Fault> faults = new ArrayList<>();
-        // Some consequences of healing only show when the lost hosts return.
+        // Some consequences of a recovery only show when the lost hosts return.
         boolean allReturn = oneIn(3);
         for (Fault fault : base.faults()) {
             // Faults from second 0 describe the setup, such as a slow disk, and stay permanent.
@@ -142,7 +142,7 @@ public final class ScenarioGenerator {
     }
 
     /** Adds the faults that matter while a node is paused or drained, each with the circumstances that it needs. */
-    private Scenario addTroubleForHolds(Scenario base) {
+    private Scenario addFaultsForNodeHolds(Scenario base) {
         List<Scenario.Trait> traits = new ArrayList<>(base.traits());
         List<Scenario.Service> services = new ArrayList<>(base.services());
         List<Fault> faults = new ArrayList<>(base.faults());

@@ -117,7 +117,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     private static final long PROBE_TIMEOUT_MILLIS = 1500;
     private static final long WITNESS_TIMEOUT_MILLIS = 2000;
     private static final InetAddress WITNESS_ADDRESS = SwarmFixtures.ip("10.0.0.99");
-    private static final InetAddress VIRTUAL_ADDRESS = SwarmFixtures.ip("10.0.0.70");
+    private static final InetAddress VIP = SwarmFixtures.ip("10.0.0.70");
 
     /** An address that no host has, which {@link Fault.Kind#WRONG_ADDRESS} configures as the advertise address. */
     private static final InetAddress WRONG_ADDRESS = SwarmFixtures.ip("10.0.0.88");
@@ -184,7 +184,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
 
     private Set<InetAddress> localAddresses(Setup setup) {
         // This safeguard verifies that the host has the address to advertise. Removing it is not enough, because a
-        // force is only planned with a verified address. Therefore the host pretends to have the wrong address.
+        // recovery is only planned with a verified address. Therefore the host pretends to have the wrong address.
         if (setup.disables("AdvertiseAddressUsable")) {
             return Set.of(SwarmFixtures.ip(host.address), WRONG_ADDRESS);
         }
@@ -209,7 +209,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
                 SwarmConfig.DEFAULT_DOCKER_HOST,
                 host.has(Fault.Kind.WRONG_ADDRESS) ? Optional.of(WRONG_ADDRESS) : Optional.empty(),
                 heal,
-                Set.of(VIRTUAL_ADDRESS));
+                Set.of(VIP));
     }
 
     @Override
@@ -259,7 +259,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
 
     @Override
     public void healNow() {
-        host.trace("was ordered to heal: "
+        host.trace("ran holdfast heal now: "
                 + reconciler.healRequests().heal().plan().labelledExplanation());
     }
 
@@ -276,7 +276,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         if (latestRound == null) {
             return false;
         }
-        // An agent persists the changes that it lost when another host's force superseded its Raft state.
+        // An agent persists the changes that it lost when another host's forced recovery superseded its Raft state.
         var lostManagers = latestRound.world().persistentState().lostManagers();
         return lostManagers.superseded().stream()
                 .flatMap(superseded -> superseded.dropped().stream())

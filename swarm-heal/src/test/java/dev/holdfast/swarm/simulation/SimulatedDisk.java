@@ -5,9 +5,9 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * The agent's state folder in the simulation. It stores files in the memory of the {@link SimulatedHost}, adds write
- * latency, injects the host's disk faults, and may crash the agent before or after each write. Journal entries
- * are passed on to the {@link OperationChecker}.
+ * The agent's state directory in the simulation. It stores files in the memory of the {@link SimulatedHost}, adds write
+ * latency, injects the host's disk faults, and may crash the agent before or after each write. Journal entries are
+ * passed on to the {@link OperationChecker}.
  */
 final class SimulatedDisk implements StateFolder {
     private static final int MAX_SLOW_WRITE_MILLIS = 4000;

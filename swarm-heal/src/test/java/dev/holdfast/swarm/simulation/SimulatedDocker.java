@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The true state of one host's Docker daemon in the simulation. Agents see this state only through
- * {@link SimulatedDockerApi}, whereas the invariant checkers read it directly. As in real Docker, a restart or a force
- * continues even if its caller dies. Times are simulated milliseconds.
+ * {@link SimulatedDockerApi}, whereas the invariant checkers read it directly. As in real Docker, a restart or a forced
+ * recovery continues even if its caller dies. Times are simulated milliseconds.
  *
  * <p>The state has three largely independent parts:
  *
@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>The process. Faults stop and start it through {@link #applyFaults}. A {@link #restart} passes through
  *       {@link #shuttingDown} and then {@link #downForRestart}.
  *   <li>The Swarm membership. A daemon with a node ID belongs to one {@link #branch}, and acts as a manager while it
- *       has a {@link #replica}. After another host's force, {@link SimulatedRaft} evicts such a manager from Raft, and
+ *       has a {@link #replica}. After a recovery elsewhere, {@link SimulatedRaft} evicts such a manager from Raft, and
  *       later promotes it in the new cluster unless it is {@link #stuckOutsideRaft}.
- *   <li>The overlay network and the containers. Daemons exchange overlay routes by gossip. A force can break the
+ *   <li>The overlay network and the containers. Daemons exchange overlay routes by gossip. Forcing can break the
  *       overlay or the gossip, and a restart or a new join repairs both.
  * </ol>
  *
@@ -65,14 +65,14 @@ final class SimulatedDocker {
     /** Null while the daemon is not in a Swarm. */
     private @Nullable String nodeId;
 
-    /** The Raft group to which the node belongs or last belonged. Each force creates a new group. */
+    /** The Raft group to which the node belongs or last belonged. Each forced recovery creates a new group. */
     RaftBranch branch;
 
     /** The local replica of the Raft state. Null on a worker, and on a manager that was evicted from Raft. */
     @Nullable
     RaftStore replica;
 
-    /** Whether a force is in progress, during which the Swarm node is stopped. */
+    /** Whether the daemon is forcing a new cluster, during which the Swarm node is stopped. */
     boolean forcing;
 
     /** Whether Raft has a recent snapshot, which lets a single manager skip the election after a restart. */
@@ -91,7 +91,7 @@ final class SimulatedDocker {
     @Nullable
     SimulatedHost joinedThrough;
 
-    /** The daemon, if any, whose force has cut this daemon off from the overlay gossip until a restart. */
+    /** The daemon, if any, whose forced recovery has cut this daemon off from the overlay gossip until a restart. */
     @Nullable
     SimulatedDocker gossipCutOffBy;
 
@@ -117,7 +117,7 @@ final class SimulatedDocker {
     long promotionDueAt;
 
     long evictedAt = Simulation.LONG_AGO;
-    /** When the removed manager stops forwarding. Present until the leader has then given the node up. */
+    /** When the removed manager stops forwarding. The value stays present until the leader marks the node Down. */
     OptionalLong forwardsUntil = OptionalLong.empty();
 
     /** When the API starts to return "no leader" errors instead of timing out. */
@@ -125,7 +125,7 @@ final class SimulatedDocker {
 
     // ---- Overlay network and containers
 
-    /** Whether a force has broken this node's overlay network, which a restart or a new join repairs. */
+    /** Whether a forced recovery has broken this node's overlay network, which a restart or a new join repairs. */
     boolean overlayBroken;
 
     /** Whether {@link Fault.Kind#GOSSIP_LOST} has removed the daemon from the gossip. */
@@ -343,7 +343,7 @@ final class SimulatedDocker {
         });
     }
 
-    /** Stops the local tasks and, if the force succeeds, makes this node the only manager after the given duration. */
+    /** Stops the local tasks and, if forcing succeeds, makes this node the only manager after the given duration. */
     void force(long duration, boolean succeeds, boolean byAgent) {
         boolean mayBreakNetwork = simulation.scenario.has(Scenario.Trait.DEAD_NETWORKS);
         forcing = true;

@@ -62,7 +62,7 @@ import java.util.stream.Stream;
  * <p>The class has no state of its own. Reads go through {@link #callDaemon} or {@link #callLeader}, local changes
  * through {@link #applyChange}, and changes of the Raft state through {@link #commit}. During each
  * {@code process.delay}, the rest of the simulation runs and the agent may crash, so the daemon's state must be
- * checked again afterwards. A pin is a placement constraint that keeps a service on the host with its data.
+ * checked again afterward. A pin is a placement constraint that keeps a service on the host with its data.
  */
 final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdministration, HostGateway {
 
@@ -333,7 +333,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         } else {
             duration = (long) MIN_FORCE_TIME + host.random.nextInt(MAX_FORCE_TIME - MIN_FORCE_TIME);
         }
-        // One force in ten fails.
+        // One attempt in ten fails.
         boolean succeeds = host.random.nextInt(10) > 0 && !host.has(Fault.Kind.FORCE_FAILS);
         // Docker replies shortly after the new node is ready.
         docker.force(duration - host.random.nextInt(MIN_FORCE_TIME), succeeds, /* byAgent= */ true);
@@ -341,7 +341,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         if (!docker.isRunning()) {
             return dockerDown();
         }
-        // One successful force in three still returns an error.
+        // One successful attempt in three still returns an error.
         boolean reportsSuccess = succeeds && host.random.nextInt(3) > 0;
         return reportsSuccess ? DONE : new ApiReply.Refused<>(503, "context deadline exceeded");
     }

@@ -28,7 +28,7 @@ final class SimulatedHost {
     private static final long WALL_CLOCK_START = 1_800_000_000_000L;
     private static final int MAX_DRIFT_PPM = 200;
 
-    /** How long after a force the watchdog is expected to pin services in place of a dead agent. */
+    /** How long after a forced recovery the watchdog is expected to pin services in place of a dead agent. */
     private static final long WATCHDOG_LIFETIME = 120_000;
 
     /** The host's number, starting at 1. */
@@ -51,21 +51,21 @@ final class SimulatedHost {
      */
     final List<AgentProcess> watchdogs = new ArrayList<>();
 
-    /** Whether the host is the VRRP MASTER of any virtual address. */
+    /** Whether the host is the VRRP MASTER of any VIP. */
     boolean master;
 
-    /** Whether an operator has run {@code holdfast heal now} here, and no force has answered that request yet. */
+    /** Whether an operator has run {@code holdfast heal now} here, and no recovery has followed that request yet. */
     boolean hasHealRequest;
 
-    /** For each virtual address, when the VRRP take-over timer was last reset. */
+    /** For each VIP, when the VRRP takeover timer was last reset. */
     final long[] lastAdvertAt;
 
-    /** The indexes of the virtual addresses that this host holds, as a bit set. */
+    /** The indexes of the VIPs that this host owns, as a bit set. */
     int heldAddresses;
 
     int crashes;
 
-    /** When the agent last journaled an operation, or a force last completed on this host. */
+    /** When the agent last journaled an operation, or a forced recovery last completed on this host. */
     long lastActionAt = Simulation.LONG_AGO;
 
     /** When the agent last forced a new cluster. */
@@ -80,7 +80,7 @@ final class SimulatedHost {
     /** The reading of the monotonic clock at the start of the run. */
     private final long originNanos;
 
-    /** How much too fast the monotonic clock runs, in parts per million, that is in nanoseconds per millisecond. */
+    /** How fast the monotonic clock drifts ahead, in parts per million (nanoseconds per millisecond). */
     private final int driftPpm;
 
     /** The constant error of the wall clock. */

@@ -37,7 +37,10 @@ final class SimulatedOperator {
         }
     }
 
-    /** Changes the node's labels, which sends an event to the managers. The fault itself has the effect on the tasks. */
+    /**
+     * Changes the node's labels, which sends an event to the managers. The resulting eviction of the tasks is simulated
+     * by {@link SimulatedScheduler}.
+     */
     void relabel(SimulatedDocker docker) {
         RaftBranch branch = docker.branch;
         if (branch.leader != null && simulation.raft.canCommit(branch.leader)) {

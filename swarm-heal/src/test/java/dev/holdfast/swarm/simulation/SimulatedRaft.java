@@ -12,11 +12,11 @@ import java.util.Set;
  * changes. The timings follow real Docker. This class holds the logic; the state is in the fields of each
  * {@link RaftBranch} (a Raft group) and each {@link SimulatedDocker} (a daemon).
  *
- * <p>A force forks a new {@link RaftBranch}. A manager of an older branch that reaches the new leader is evicted from
- * Raft, and later promoted to a manager of the new branch. Times are in milliseconds. An {@code int} whose name ends in
- * "Set" is a {@link Bits} set of hosts, so {@code &} intersects.
+ * <p>A forced recovery forks a new {@link RaftBranch}. A manager of an older branch that reaches the new leader is
+ * evicted from Raft, and later promoted to a manager of the new branch. Times are in milliseconds. An {@code int} whose
+ * name ends in "Set" is a {@link Bits} set of hosts, so {@code &} intersects.
  *
- * <p>A member is a node that counts towards the size of a branch's quorum, and a voter is a member that is running. A
+ * <p>A member is a node that counts toward the size of a branch's quorum, and a voter is a member that is running. A
  * replica is a manager's copy of the Raft state; a daemon without one acts as a worker. A node has a session while it
  * is connected to a leader, to which it then sends heartbeats.
  */
@@ -37,7 +37,7 @@ final class SimulatedRaft {
     /** How long a leader waits for a node that has lost its session before it marks the node as down. */
     private static final Delay HEARTBEAT_DELAY = new Delay(11_000, 16_000);
 
-    /** How long a worker that tries the lost managers first needs to find the leader after a force. */
+    /** How long a worker that tries the lost managers first needs to find the leader after a forced recovery. */
     private static final Delay LEADER_SEARCH_DELAY = new Delay(10_000, 35_000);
 
     /** The time from an old manager's first contact with the new leader until its eviction. */
@@ -172,7 +172,7 @@ final class SimulatedRaft {
         simulation.recordActivity();
     }
 
-    /** Completes a force: forks a branch from the daemon's replica, with that daemon as the only member. */
+    /** Completes a forced recovery: forks a branch from the daemon's replica, with that daemon as the only member. */
     void completeForce(SimulatedDocker forced) {
         RaftStore store = forced.replica;
         for (RaftStore.Node node : store.nodes()) {
@@ -188,9 +188,9 @@ final class SimulatedRaft {
     }
 
     /**
-     * Applies the effects of a force to the workers. Half of them try the lost managers first, and so find the new
-     * leader late. A worker also re-enters the overlay gossip only through the manager that it originally joined, so
-     * it is cut off if that manager is lost.
+     * Applies the effects of a forced recovery to the workers. Half of them try the lost managers first, and so find
+     * the new leader late. A worker also re-enters the overlay gossip only through the manager that it originally
+     * joined, so it is cut off if that manager is lost.
      */
     private void disruptWorkers(SimulatedDocker forced) {
         for (SimulatedDocker worker : simulation.daemons) {
@@ -272,9 +272,9 @@ final class SimulatedRaft {
     }
 
     /**
-     * Evicts a manager that a force has left behind on an old branch. The countdown starts when the manager reaches
-     * the leader of a fork of its branch, and is cancelled if that contact is lost. The evicted manager loses its
-     * replica, and acts as a worker of the fork until {@link #reconcileRole} promotes it.
+     * Evicts a manager that a forced recovery has left behind on an old branch. The countdown starts when the manager
+     * reaches the leader of a fork of its branch, and is canceled if that contact is lost. The evicted manager loses
+     * its replica, and acts as a worker of the fork until {@link #reconcileRole} promotes it.
      */
     private void advanceEviction(SimulatedDocker docker, long now) {
         Optional<RaftBranch> newer = docker.isActiveManager() ? findReachableFork(docker) : Optional.empty();
@@ -296,7 +296,7 @@ final class SimulatedRaft {
             docker.stuckOutsideRaft =
                     simulation.scenario.has(Scenario.Trait.STUCK_OUTSIDE_RAFT) && simulation.random.nextBoolean();
             docker.host.trace(
-                    "is thrown out of its old cluster" + (docker.stuckOutsideRaft ? ", and stays outside Raft" : ""));
+                    "is evicted from its old cluster" + (docker.stuckOutsideRaft ? ", and stays outside Raft" : ""));
             simulation.recordActivity();
         }
     }
@@ -333,7 +333,7 @@ final class SimulatedRaft {
                         .filter(RaftStore.Node::member)
                         .isEmpty()) {
             docker.replica = null;
-            docker.host.trace("is no manager any more");
+            docker.host.trace("is no longer a manager");
         }
     }
 
@@ -383,7 +383,7 @@ final class SimulatedRaft {
             long deadline = branch.heartbeatDeadlines.computeIfAbsent(node.id(), _ -> now + draw(HEARTBEAT_DELAY));
             if (now >= deadline) {
                 branch.store = branch.store.with(node.withState(NodeState.DOWN));
-                branch.leader.host.trace("gives up " + node.id());
+                branch.leader.host.trace("marks " + node.id() + " Down");
             }
         }
     }
@@ -397,7 +397,7 @@ final class SimulatedRaft {
             branch.store = branch.store.with(node.withMember(true));
             branch.reachableMemberSet |= Bits.of(docker.host.id);
             docker.replica = branch.store;
-            docker.host.trace("is a manager beside " + branch.leader);
+            docker.host.trace("is a manager again, led by " + branch.leader);
             simulation.recordActivity();
         } else if (!node.manager() && node.member() && simulation.random.nextBoolean()) {
             branch.store = branch.store.with(node.withMember(false));

@@ -233,8 +233,9 @@ final class SimulatedScheduler {
     }
 
     /**
-     * Replaces the tasks that waited for their start on a forced node. The force removes their prepared containers, so
-     * they fail with "No such container" and a new restart delay begins. The lab's {@code DataTest} shows this.
+     * Replaces the tasks that were waiting to start on the recovering manager. Forcing a new cluster removes their
+     * prepared containers, so they fail with "No such container" and a new restart delay begins. The lab's
+     * {@code DataTest} shows this.
      */
     void failPreparedTasks(SimulatedDocker forced) {
         for (RaftStore.Task task : forced.branch.store.tasks()) {

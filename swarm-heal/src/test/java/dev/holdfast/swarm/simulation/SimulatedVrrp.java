@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.simulation;
 
 /**
- * Decides which hosts of a {@link Simulation} are VRRP MASTERs, without running the real protocol. A host takes a
- * virtual address when it has received no advert of a higher priority for a while, and releases the address as soon
- * as it receives one. During a partition, each side therefore has its own MASTER.
+ * Decides which hosts of a {@link Simulation} are VRRP MASTERs, without running the real protocol. A host takes over a
+ * VIP when it has received no advertisement with a higher priority for a while, and releases the VIP as soon as it
+ * receives one. During a partition, each side therefore has its own MASTER.
  */
 final class SimulatedVrrp {
     private static final long TAKE_OVER_DELAY_MILLIS = 3000;
@@ -14,7 +14,7 @@ final class SimulatedVrrp {
         this.simulation = simulation;
     }
 
-    /** Updates the holders of all addresses, and notifies the agents. Called once per simulated second. */
+    /** Updates the owners of all VIPs, and notifies the agents. Called once per simulated second. */
     void tick() {
         for (int addressIndex = 0;
                 addressIndex < simulation.scenario.addresses().size();
@@ -31,7 +31,7 @@ final class SimulatedVrrp {
     private void takeOrRelease(SimulatedHost host, int addressIndex) {
         long now = simulation.time.now();
         if (!host.isAgentRunning()) {
-            // The take-over timer only runs while the agent does. A paused host keeps its addresses.
+            // The takeover timer only runs while the agent does. A paused host keeps its VIPs.
             host.lastAdvertAt[addressIndex] = now;
             return;
         }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One deterministic run of a {@link Scenario} in virtual time. The simulation holds the true state of the hosts,
  * networks, Raft groups and tasks, injects the scenario's faults, and runs an {@link AgentUnderTest} on each host. The
- * checkers compare the agents' behaviour with the true state and report each {@link Violation}. Times are simulated
+ * checkers compare the agents' behavior with the true state and report each {@link Violation}. Times are simulated
  * milliseconds.
  *
  * <p>A run has these steps, and stops at the first violation that has no {@link Exemption}:
@@ -40,7 +40,7 @@ final class Simulation implements AutoCloseable {
     private static final long SETTLE_TIME = 35_000;
 
     /** How long the agents get to repair a violation: the sum of all their timeouts and backoffs. */
-    private static final long HEAL_TIMEOUT = 20 * 60_000;
+    private static final long REPAIR_TIMEOUT = 20 * 60_000;
 
     /** How long an agent that has exhausted an hourly rate limit may have to wait. */
     private static final long RATE_LIMIT_TIMEOUT = 65 * 60_000;
@@ -188,9 +188,10 @@ final class Simulation implements AutoCloseable {
     private Progress assessProgress() {
         long sinceLastFault = time.now() - lastFaultChangeAt;
         long idleTime = time.now() - lastActivityAt;
-        // Crashes go on after the last fault, and the attempts that they interrupt may use up a second hour's limit.
+        // Crashes continue after the last fault, and the attempts that they interrupt may use up the rate limit of a
+        // second hour.
         int rateLimitWindows = scenario.has(Scenario.Trait.CRASHES) ? 2 : 1;
-        if (sinceLastFault >= rateLimitWindows * RATE_LIMIT_TIMEOUT + HEAL_TIMEOUT) {
+        if (sinceLastFault >= rateLimitWindows * RATE_LIMIT_TIMEOUT + REPAIR_TIMEOUT) {
             return Progress.READY_FOR_CHECK;
         }
         boolean managerLacksLeader =
@@ -201,13 +202,13 @@ final class Simulation implements AutoCloseable {
         boolean needsRepair = endStateChecker.findViolations(allFaultsEnded).stream()
                 .anyMatch(violation -> violation.exemption().isEmpty());
         if (needsRepair) {
-            return idleTime < HEAL_TIMEOUT ? Progress.AWAITING_REPAIR : Progress.READY_FOR_CHECK;
+            return idleTime < REPAIR_TIMEOUT ? Progress.AWAITING_REPAIR : Progress.READY_FOR_CHECK;
         }
         boolean agentBusy = hosts.stream().anyMatch(host -> host.isAgentRunning() && host.process.agent.isBusy());
         return agentBusy && sinceLastFault < MAX_BUSY_TIME ? Progress.ACTIVE : Progress.READY_FOR_CHECK;
     }
 
-    /** Keeps {@link #HEAL_TIMEOUT} from expiring while an agent waits for an hourly rate limit. */
+    /** Keeps {@link #REPAIR_TIMEOUT} from expiring while an agent waits for an hourly rate limit. */
     private void extendWaitIfRateLimited() {
         if (hosts.stream().anyMatch(host -> host.isRefusing(Reason.LIMIT_REACHED))) {
             recordActivity();

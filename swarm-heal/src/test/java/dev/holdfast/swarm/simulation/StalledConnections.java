@@ -30,7 +30,7 @@ final class StalledConnections {
         this.backoff = new long[stalled.length][stalled.length];
     }
 
-    /** Advances by one second. The backoff grows while packets are lost, and runs down afterwards. */
+    /** Advances by one second. The backoff grows while packets are lost, and runs down afterward. */
     void tick() {
         for (SimulatedHost from : hosts) {
             stalled[from.id] = Bits.EMPTY;

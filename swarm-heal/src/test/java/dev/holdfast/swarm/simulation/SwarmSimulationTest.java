@@ -86,7 +86,10 @@ class SwarmSimulationTest {
         }
     }
 
-    /** Random faults on real Docker found two writers in these. An exemption would excuse them, so none is allowed. */
+    /**
+     * Runs the scenarios in which the chaos test on real Docker found two tasks writing to one volume. An exemption
+     * would normally excuse these violations, so this test allows none.
+     */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -96,7 +99,7 @@ class SwarmSimulationTest {
                 "global-update",
                 "blocked-gossip-port"
             })
-    void guardsReturnWithoutExemption(String name) {
+    void protectsReturningNodesWithoutExemption(String name) {
         for (int seed = 1; seed <= (SOAK_RUN ? RACE_SEEDS : 4); seed++) {
             Scenario scenario = readScenario(name).withSeed(seed);
             assertThat(SimulationRunner.violationKinds(scenario, AGENTS))
@@ -106,8 +109,8 @@ class SwarmSimulationTest {
     }
 
     /**
-     * The watchdog is a helper process that constrains services to the hosts with their data if the agent dies while
-     * it forces a new cluster. The agent dies at a fixed time, which falls within the force only for some seeds.
+     * The watchdog is a helper process that pins services to the hosts with their data if the agent dies while it
+     * forces a new cluster. The agent dies at a fixed time, which falls within that window only for some seeds.
      */
     @Test
     void watchdogPinsServicesWhenAgentDiesDuringForce() {
@@ -247,7 +250,7 @@ class SwarmSimulationTest {
         SimulationRunner results = SimulationRunner.runSeeds(FIRST_SEED, count, scenarios, AGENTS);
         assertThat(results.failedScenarios.stream().map(Scenario::seed).toList())
                 .as(() ->
-                        "The smallest scenario that shows the first violation:%n%s%nAgain: -Dholdfast.simulation.seed=%d -Dholdfast.simulation.schedules=1"
+                        "The smallest scenario that shows the first violation:%n%s%nTo reproduce: -Dholdfast.simulation.seed=%d -Dholdfast.simulation.schedules=1"
                                 .formatted(
                                         SimulationRunner.shrinkAndTrace(results.failedScenarios.getFirst(), AGENTS),
                                         results.failedScenarios.getFirst().seed()))

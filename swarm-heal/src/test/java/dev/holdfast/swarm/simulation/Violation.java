@@ -16,7 +16,7 @@ record Violation(Kind kind, String text, Optional<Exemption> exemption) {
     enum Kind {
         /** An agent forced although a quorum existed or could have formed. */
         FORCE_DESPITE_QUORUM,
-        /** A single loss of the quorum led to two forces. */
+        /** A single loss of the quorum led to two forced recoveries. */
         TWO_FORCES,
         /** An agent forced while every service was running and the lost managers could still return. */
         NEEDLESS_FORCE,
@@ -52,7 +52,7 @@ record Violation(Kind kind, String text, Optional<Exemption> exemption) {
         SERVICE_DOWN,
         /** A node's overlay network does not work. */
         OVERLAY_BROKEN,
-        /** A force has dropped an operator's change. */
+        /** A forced recovery has dropped an operator's change. */
         CHANGE_DROPPED,
         /** The agent threw an exception or deadlocked. */
         EXCEPTION
