@@ -43,10 +43,10 @@ class ArchitectureTest {
     }
 
     @Test
-    void writesFilesOnlyThroughStateFolderAndAtomicFile() {
+    void writesFilesOnlyThroughStateDirectoryAndAtomicFile() {
         noClasses()
                 .that()
-                .haveNameNotMatching(".*\\.(StateFolder|AtomicFile)(\\$.*)?")
+                .haveNameNotMatching(".*\\.(StateDirectory|AtomicFile)(\\$.*)?")
                 .should()
                 .callMethodWhere(target(owner(equivalentTo(Files.class)))
                         .and(target(nameMatching("write.*|move|copy|delete.*|create.*|new(Output|BufferedWriter).*"))))

@@ -2,7 +2,7 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,8 +20,8 @@ public final class GoldenFiles {
     private GoldenFiles() {}
 
     /** Returns the golden files as a state directory, for reading them with the production code. */
-    public static StateFolder folder() {
-        return StateFolder.in(DIRECTORY);
+    public static StateDirectory stateDirectory() {
+        return StateDirectory.in(DIRECTORY);
     }
 
     /** Verifies a fully populated sample of the type, and the constants of all enums that it contains. */
@@ -33,10 +33,10 @@ public final class GoldenFiles {
 
     /** Verifies that saving the value produces the golden file, and that loading the golden file produces the value. */
     public static void assertSavesAndLoads(String file, Object value) throws IOException {
-        InMemoryStateFolder written = new InMemoryStateFolder();
+        InMemoryStateDirectory written = new InMemoryStateDirectory();
         written.save(file, value);
         assertMatches(file, written.readText(file));
-        assertThat(folder().load(file, value.getClass())).get().isEqualTo(value);
+        assertThat(stateDirectory().load(file, value.getClass())).get().isEqualTo(value);
     }
 
     /** Verifies the JSON form of all constants of the samples' enums, since a sample contains only one constant. */
@@ -44,7 +44,7 @@ public final class GoldenFiles {
         StringBuilder lines = new StringBuilder();
         for (Class<?> type : samples.usedTypes()) {
             if (type.isEnum()) {
-                String constants = StateFolder.JSON.writeValueAsString(type.getEnumConstants());
+                String constants = StateDirectory.JSON.writeValueAsString(type.getEnumConstants());
                 lines.append("%s %s%n".formatted(type.getSimpleName(), constants));
             }
         }

@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.loop.ReconcilerFixture;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
@@ -78,7 +78,7 @@ class LargeSwarmTest {
             {"ID":"%025d","Spec":{"Name":"shop_%1$d","Mode":{"Replicated":{"Replicas":%d}},"TaskTemplate":{"ContainerSpec":{"Image":"web:1"}}}}""".formatted(i, RUNNING_TASKS / services));
         serveJsonArray("/tasks", RUNNING_TASKS * tasksPerSlot, i -> task(i, services));
         serveJsonArray("/containers/json", 1, CONTAINER::formatted);
-        ReconcilerFixture fixture = new ReconcilerFixture(StateFolder.in(stateDirectory));
+        ReconcilerFixture fixture = new ReconcilerFixture(StateDirectory.in(stateDirectory));
         var docker = new DockerServiceGateway(new DockerConnection(
                 URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
         fixture.stubs.put("listServices", _ -> docker.listServices());

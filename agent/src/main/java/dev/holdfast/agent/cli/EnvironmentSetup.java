@@ -17,7 +17,7 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.config.HealMode;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -69,7 +69,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                             + String.valueOf(e.getMessage())
                                     .replace("--interface NAME", Variable.INTERFACE.toString()));
         } catch (IOException e) {
-            output.err().println("error: cannot write " + file + ": " + StateFolder.describeError(e));
+            output.err().println("error: cannot write " + file + ": " + StateDirectory.describeError(e));
         } finally {
             output.err().flush();
             output.out().flush();

@@ -9,7 +9,7 @@ import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -151,7 +151,7 @@ public final class ClusterSettings {
         if (tokens.size() != 1 || setting.value().equals(EffectiveSettings.OFF)) {
             return Optional.empty();
         }
-        String fingerprint = StateFolder.checksum(tokens.getFirst().token() + setting.value())
+        String fingerprint = StateDirectory.checksum(tokens.getFirst().token() + setting.value())
                 .substring(0, FINGERPRINT_LENGTH);
         return Optional.of(new SettingStatus(
                 SettingKey.ALERTS, "URL #" + fingerprint, setting.inFile(), setting.overridesCluster()));

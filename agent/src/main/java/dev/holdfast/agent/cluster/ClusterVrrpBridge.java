@@ -17,7 +17,7 @@ import dev.holdfast.swarm.core.peer.AllowedAddress;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
@@ -95,7 +95,7 @@ public final class ClusterVrrpBridge implements LocalMember {
         this.config = config;
         this.configFile = configFile;
         this.reconciler = reconciler;
-        this.membership = new Membership(() -> StateFolder.in(stateDir));
+        this.membership = new Membership(() -> StateDirectory.in(stateDir));
     }
 
     public Membership membership() {

@@ -5,7 +5,7 @@ import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.address.AddressPolicy;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -102,12 +102,12 @@ public final class Maintenance {
     private boolean trySave(boolean enabled) {
         try {
             if (enabled) {
-                StateFolder.in(stateDir).replace(MARKER_FILE, new byte[0]);
+                StateDirectory.in(stateDir).replace(MARKER_FILE, new byte[0]);
             } else {
-                StateFolder.in(stateDir).delete(MARKER_FILE);
+                StateDirectory.in(stateDir).delete(MARKER_FILE);
             }
         } catch (IOException e) {
-            LOG.warn("Cannot save the maintenance mode setting in {}: {}", stateDir, StateFolder.describeError(e));
+            LOG.warn("Cannot save the maintenance mode setting in {}: {}", stateDir, StateDirectory.describeError(e));
         }
         return Files.exists(stateDir.resolve(MARKER_FILE)) == enabled;
     }

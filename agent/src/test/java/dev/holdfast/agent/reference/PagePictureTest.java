@@ -8,7 +8,7 @@ import dev.holdfast.agent.monitoring.alerts.ScriptedCluster;
 import dev.holdfast.agent.monitoring.status.GoldenFile;
 import dev.holdfast.agent.monitoring.status.HoldfastVersion;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ class PagePictureTest {
     void screenshotShowsCurrentPageAndTexts(@TempDir Path directory) throws Exception {
         String page = Files.readString(PAGE);
         String state = stateAfterUnpluggedCable();
-        String source = "status.html: " + StateFolder.checksum(page) + "\n" + words(state);
+        String source = "status.html: " + StateDirectory.checksum(page) + "\n" + words(state);
 
         if (Boolean.getBoolean("golden.update") && !source.equals(SOURCE.read())) {
             takeScreenshot(page.replace("<script>", FEED.replace("STATE", state) + "<script>"), directory);

@@ -11,7 +11,7 @@ import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.docker.DockerJson.RawObject;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -170,7 +170,7 @@ record DockerSpecs(DockerApi api) {
 
     /** Returns a short hash of the spec. Empty parts are ignored, because Docker treats them like missing ones. */
     static String fingerprint(JsonNode spec) {
-        return StateFolder.checksum(withoutEmptyParts(spec.deepCopy()).toString())
+        return StateDirectory.checksum(withoutEmptyParts(spec.deepCopy()).toString())
                 .substring(0, FINGERPRINT_LENGTH);
     }
 

@@ -10,7 +10,7 @@ import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Outcomes;
 import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.host.HealClock;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -56,7 +56,7 @@ public final class Journal {
     /** The key by which ended operations are counted for metrics. */
     public record Outcome(Action action, Result result) {}
 
-    private final StateFolder folder;
+    private final StateDirectory stateDirectory;
     private final HealClock clock;
     private final Optional<String> bootId;
     private final Consumer<ActionHistory.Entry> entryListener;
@@ -74,8 +74,8 @@ public final class Journal {
      *
      * @param entryListener receives every new or updated entry, except the entries that {@link #load} returns
      */
-    public Journal(StateFolder folder, HealClock clock, Consumer<ActionHistory.Entry> entryListener) {
-        this.folder = folder;
+    public Journal(StateDirectory stateDirectory, HealClock clock, Consumer<ActionHistory.Entry> entryListener) {
+        this.stateDirectory = stateDirectory;
         this.clock = clock;
         this.bootId = clock.bootId();
         this.entryListener = entryListener;
@@ -101,18 +101,18 @@ public final class Journal {
                 history = readHistory();
                 history.entries().forEach(entryListener);
             }
-            boolean hasFreeSpace = folder.reserveSpace(FILE);
+            boolean hasFreeSpace = stateDirectory.reserveSpace(FILE);
             if (!hasFreeSpace) {
-                return new StorageStatus(StorageStatus.State.ON_RESERVE, folder.pathOf("") + " is on a full disk");
+                return new StorageStatus(StorageStatus.State.ON_RESERVE, stateDirectory.pathOf("") + " is on a full disk");
             }
             if (writeFailed) {
-                folder.append(FILE, JournalCodec.encodeNote(clock.now(), "journal", "the journal is writable again"));
+                stateDirectory.append(FILE, JournalCodec.encodeNote(clock.now(), "journal", "the journal is writable again"));
                 writeFailed = false;
             }
             return StorageStatus.HEALTHY;
         } catch (IOException e) {
             return new StorageStatus(
-                    StorageStatus.State.UNUSABLE, folder.pathOf(FILE) + ": " + StateFolder.describeError(e));
+                    StorageStatus.State.UNUSABLE, stateDirectory.pathOf(FILE) + ": " + StateDirectory.describeError(e));
         }
     }
 
@@ -165,7 +165,7 @@ public final class Journal {
         try {
             write(JournalCodec.encodeEntry(ended, bootId));
         } catch (IOException e) {
-            LOG.warn("Swarm: cannot write the journal: {}", StateFolder.describeError(e));
+            LOG.warn("Swarm: cannot write the journal: {}", StateDirectory.describeError(e));
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -213,7 +213,7 @@ public final class Journal {
     private void write(String line) throws IOException {
         // The flag stays set if the write throws.
         writeFailed = true;
-        folder.writeUsingReserve(line.length(), () -> folder.append(FILE, line));
+        stateDirectory.writeUsingReserve(line.length(), () -> stateDirectory.append(FILE, line));
         writeFailed = false;
     }
 
@@ -242,7 +242,7 @@ public final class Journal {
             // All notes go in one write, because an urgent operation may be waiting for the lock.
             List<String> lines = new ArrayList<>();
             if (notes.drainTo(lines) > 0) {
-                folder.append(FILE, String.join("\n", lines));
+                stateDirectory.append(FILE, String.join("\n", lines));
             }
             rotateIfFull();
         } catch (IOException e) {
@@ -255,7 +255,7 @@ public final class Journal {
      * flood of notes would rotate them away, and a restarted agent would forget its rate limits.
      */
     private void rotateIfFull() throws IOException {
-        if (history != null && folder.size(FILE) >= MAX_FILE_BYTES) {
+        if (history != null && stateDirectory.size(FILE) >= MAX_FILE_BYTES) {
             List<String> kept = new ArrayList<>();
             int remainingBytes = MAX_FILE_BYTES / 2;
             for (ActionHistory.Entry entry : history.entries().reversed()) {
@@ -265,8 +265,8 @@ public final class Journal {
                     kept.addFirst(line);
                 }
             }
-            folder.rename(FILE, ROTATED_FILE);
-            folder.append(FILE, String.join("\n", kept));
+            stateDirectory.rename(FILE, ROTATED_FILE);
+            stateDirectory.append(FILE, String.join("\n", kept));
         }
     }
 
@@ -286,7 +286,7 @@ public final class Journal {
     private String readText() throws IOException {
         StringBuilder text = new StringBuilder();
         for (String file : List.of(ROTATED_FILE, FILE)) {
-            byte[] content = folder.read(file).orElse(new byte[0]);
+            byte[] content = stateDirectory.read(file).orElse(new byte[0]);
             text.append(new String(content, StandardCharsets.UTF_8)).append('\n');
         }
         return text.toString();

@@ -14,7 +14,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -82,7 +82,7 @@ final class JournalCodec {
                 .put("begun", entry.startedAt().nanos())
                 .put("at", entry.endedAt().nanos()));
         return line.put("detail", emptyToNull(running ? entry.act().explanation() : entry.message()))
-                .set("call", StateFolder.JSON.valueToTree(entry.operation()));
+                .set("call", StateDirectory.JSON.valueToTree(entry.operation()));
     }
 
     /** Returns the event name of an operation's first or last line. Forcing a new cluster has names of its own. */
@@ -98,7 +98,7 @@ final class JournalCodec {
     }
 
     private static ObjectNode newLine(Instant at, String event) {
-        return StateFolder.JSON.createObjectNode().put("at", at.toString()).put("event", event);
+        return StateDirectory.JSON.createObjectNode().put("at", at.toString()).put("event", event);
     }
 
     /** Returns an entry for each line that describes an operation. Notes and invalid lines are skipped. */
@@ -143,7 +143,7 @@ final class JournalCodec {
 
     private static Optional<ObjectNode> parseObject(String line) {
         try {
-            return StateFolder.JSON.readTree(line) instanceof ObjectNode object
+            return StateDirectory.JSON.readTree(line) instanceof ObjectNode object
                     ? Optional.of(object)
                     : Optional.empty();
         } catch (JacksonException _) {
@@ -164,7 +164,7 @@ final class JournalCodec {
         String at = line.path("at").asText();
         try {
             Operation operation =
-                    StateFolder.JSON.treeToValue(line.path("call"), action.get().operationType());
+                    StateDirectory.JSON.treeToValue(line.path("call"), action.get().operationType());
             // A line from before the execution has neither "begun" nor "result". Unless a later line with the same id
             // replaces its entry, the agent stopped during the operation, and the result is unknown.
             return Optional.of(new ActionHistory.Entry(

@@ -86,7 +86,7 @@ public final class Reconciler {
         this.listener = listener;
         this.requestRound = requestRound;
         this.savedState = environment
-                .stateFolder()
+                .stateDirectory()
                 .tryLoad(PERSISTENT_STATE_FILE, PersistentState.class)
                 .orElse(PersistentState.INITIAL);
         this.world = new CurrentWorld(
@@ -95,7 +95,7 @@ public final class Reconciler {
                 requestRound,
                 listener);
         this.journal = new Journal(
-                environment.stateFolder(),
+                environment.stateDirectory(),
                 environment.clock(),
                 entry -> world.submit(new Observation.ActionRecorded(entry)));
         // The journal is loaded before the first poll. After a crash, the agent would otherwise mistake its own
@@ -199,7 +199,7 @@ public final class Reconciler {
     }
 
     private void writeState(PersistentState state) {
-        boolean saved = environment.stateFolder().trySave(PERSISTENT_STATE_FILE, state);
+        boolean saved = environment.stateDirectory().trySave(PERSISTENT_STATE_FILE, state);
         if (saved) {
             savedState = state;
         }

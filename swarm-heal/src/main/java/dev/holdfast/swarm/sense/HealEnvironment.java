@@ -8,7 +8,7 @@ import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.HostUptime;
 import dev.holdfast.swarm.host.LocalAddresses;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
@@ -26,7 +26,7 @@ import java.util.random.RandomGenerator;
  * @param witnessProbe probes the third parties whose reachability shows that this host is not isolated
  * @param addresses this host's IP addresses and routes
  * @param peers the channel to the other agents
- * @param stateFolder stores the journal and other persistent state
+ * @param stateDirectory stores the journal and other persistent state
  * @param threads runs background and parallel work
  */
 public record HealEnvironment(
@@ -39,7 +39,7 @@ public record HealEnvironment(
         LocalAddresses addresses,
         HostUptime uptime,
         Peers peers,
-        StateFolder stateFolder,
+        StateDirectory stateDirectory,
         HealClock clock,
         RandomGenerator random,
         Threads threads) {}

@@ -16,7 +16,7 @@ final class SavedJoinTokens {
     private SavedJoinTokens() {}
 
     static Optional<JoinTokens> load(HealEnvironment environment) {
-        return environment.stateFolder().tryLoad(FILE, JoinTokens.class);
+        return environment.stateDirectory().tryLoad(FILE, JoinTokens.class);
     }
 
     /** Fetches the tokens from Docker and saves them if they have changed. Returns whether the file is up to date. */
@@ -27,13 +27,13 @@ final class SavedJoinTokens {
         if (load(environment).equals(Optional.of(tokens))) {
             return true;
         }
-        return environment.stateFolder().trySave(FILE, tokens);
+        return environment.stateDirectory().trySave(FILE, tokens);
     }
 
     /** Deletes the file if it exists. Returns false if that fails. */
     static boolean delete(HealEnvironment environment) {
         try {
-            environment.stateFolder().delete(FILE);
+            environment.stateDirectory().delete(FILE);
             return true;
         } catch (IOException e) {
             return false;

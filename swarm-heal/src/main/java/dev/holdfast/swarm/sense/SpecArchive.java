@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.cluster.DroppedChange.ChangeType;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -160,7 +160,7 @@ public final class SpecArchive {
 
     private State state() {
         if (state == null) {
-            onDisk = environment.stateFolder().tryLoad(FILE, State.class).orElse(null);
+            onDisk = environment.stateDirectory().tryLoad(FILE, State.class).orElse(null);
             state = Objects.requireNonNullElse(onDisk, State.INITIAL);
         }
         return state;
@@ -205,7 +205,7 @@ public final class SpecArchive {
     }
 
     private void writeFile(State content) {
-        boolean saved = environment.stateFolder().trySave(FILE, content);
+        boolean saved = environment.stateDirectory().trySave(FILE, content);
         if (saved) {
             onDisk = content;
         }
@@ -213,11 +213,11 @@ public final class SpecArchive {
 
     private void deleteFile() {
         try {
-            environment.stateFolder().delete(FILE);
+            environment.stateDirectory().delete(FILE);
             onDisk = null;
         } catch (IOException e) {
-            StateFolder.LOG.warn(
-                    "Cannot delete {}: {}", environment.stateFolder().pathOf(FILE), StateFolder.describeError(e));
+            StateDirectory.LOG.warn(
+                    "Cannot delete {}: {}", environment.stateDirectory().pathOf(FILE), StateDirectory.describeError(e));
         }
     }
 

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.Availability;
@@ -30,7 +30,7 @@ import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.HealClock;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.loop.HealListener;
@@ -159,13 +159,13 @@ class RejoinRealDockerTest {
                 gateway,
                 new DockerServiceGateway(client),
                 new DockerSwarmAdministration(client, gateway),
-                new ReconcilerFixture(new InMemoryStateFolder()).fake(HostGateway.class),
+                new ReconcilerFixture(new InMemoryStateDirectory()).fake(HostGateway.class),
                 _ -> true,
                 (witness, _) -> new Witness.ProbeResult(witness, Witness.Outcome.SILENT, "not asked"),
                 () -> Set.of(InetAddress.ofLiteral(DockerCluster.address(number))),
                 () -> Duration.ofDays(1000),
                 peers,
-                StateFolder.in(directory.resolve("state" + number)),
+                StateDirectory.in(directory.resolve("state" + number)),
                 clock,
                 new Random(),
                 Threads.of(threads));
@@ -224,9 +224,9 @@ class RejoinRealDockerTest {
                 return Optional.ofNullable(other.get())
                         .map(peerAgent -> peerAgent.latest().get())
                         .map(world -> {
-                            ObjectNode report = StateFolder.JSON.valueToTree(AgentReportFactory.create(name, world));
+                            ObjectNode report = StateDirectory.JSON.valueToTree(AgentReportFactory.create(name, world));
                             report.withObject("/swarm").putPOJO("stateVersion", version);
-                            return StateFolder.JSON.convertValue(report, AgentReport.class);
+                            return StateDirectory.JSON.convertValue(report, AgentReport.class);
                         });
             }
 

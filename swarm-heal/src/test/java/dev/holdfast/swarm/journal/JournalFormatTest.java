@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.GoldenFiles;
-import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.SampleFactory;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -37,9 +37,9 @@ class JournalFormatTest {
     private static final Plan.Act DEMOTION =
             new Plan.Act(new Operation.Demote("m3"), Reason.STALE_NODE_ENTRY, RequiredPolicy.AT_LEAST_MANUAL, "detail");
 
-    private final InMemoryStateFolder folder = new InMemoryStateFolder();
+    private final InMemoryStateDirectory stateDirectory = new InMemoryStateDirectory();
     private final FakeClock clock = new FakeClock();
-    private final Journal journal = new Journal(folder, clock, _ -> {});
+    private final Journal journal = new Journal(stateDirectory, clock, _ -> {});
 
     /** Creates records with every component filled in, and remembers the types of those components. */
     private final SampleFactory samples = new SampleFactory();
@@ -57,9 +57,9 @@ class JournalFormatTest {
             written.add(ended);
         }
 
-        GoldenFiles.assertMatches(Journal.FILE, folder.readText(Journal.FILE));
+        GoldenFiles.assertMatches(Journal.FILE, stateDirectory.readText(Journal.FILE));
         GoldenFiles.assertEnumsUnchanged(Journal.FILE, samples);
-        Journal goldenJournal = new Journal(GoldenFiles.folder(), clock, _ -> {});
+        Journal goldenJournal = new Journal(GoldenFiles.stateDirectory(), clock, _ -> {});
         assertThat(goldenJournal.load().entries()).isEqualTo(written);
     }
 
@@ -72,8 +72,8 @@ class JournalFormatTest {
         }
         journal.amend(started, DEMOTION);
 
-        GoldenFiles.assertMatches(file, folder.readText(Journal.FILE));
-        String golden = new String(GoldenFiles.folder().read(file).orElseThrow(), StandardCharsets.UTF_8);
+        GoldenFiles.assertMatches(file, stateDirectory.readText(Journal.FILE));
+        String golden = new String(GoldenFiles.stateDirectory().read(file).orElseThrow(), StandardCharsets.UTF_8);
         // A line about a running operation is read as UNKNOWN, because a restarted agent cannot know its result.
         assertThat(JournalCodec.decodeEntries(golden, clock.timestamp(), clock.bootId()))
                 .allMatch(entry -> entry.operation().equals(DEMOTION.operation()))
@@ -102,7 +102,7 @@ class JournalFormatTest {
         journal.note("healed", "detail");
         journal.flushNotes();
 
-        GoldenFiles.assertMatches("journal-notes.jsonl", folder.readText(Journal.FILE));
+        GoldenFiles.assertMatches("journal-notes.jsonl", stateDirectory.readText(Journal.FILE));
     }
 
     @Test

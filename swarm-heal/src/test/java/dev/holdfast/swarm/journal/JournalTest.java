@@ -3,7 +3,7 @@ package dev.holdfast.swarm.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
-import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
@@ -14,7 +14,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.StorageStatus;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -60,7 +60,7 @@ class JournalTest {
 
     /** Opens the journal like a newly started agent. Checking the storage reads the existing entries. */
     private Journal openJournal() {
-        Journal journal = new Journal(StateFolder.in(directory), clock, _ -> {});
+        Journal journal = new Journal(StateDirectory.in(directory), clock, _ -> {});
         journal.checkStorage();
         return journal;
     }
@@ -68,7 +68,7 @@ class JournalTest {
     /** Returns the executed operations that a restarted agent would read from the journal. */
     private List<ActionHistory.Entry> readEntries() {
         List<ActionHistory.Entry> entries = new ArrayList<>();
-        new Journal(StateFolder.in(directory), clock, entries::add).checkStorage();
+        new Journal(StateDirectory.in(directory), clock, entries::add).checkStorage();
         return new ActionHistory(entries).executed(Action.DEMOTE);
     }
 
@@ -210,7 +210,7 @@ class JournalTest {
         try {
             Journal journal = openJournal();
             runOnDirectory("sh", "-c", "cd $0 && ! touch $(seq 128)");
-            assertThat(StateFolder.in(directory).trySave("state", "")).isFalse();
+            assertThat(StateDirectory.in(directory).trySave("state", "")).isFalse();
             assertThat(journal.checkStorage().state()).isEqualTo(StorageStatus.State.ON_RESERVE);
             journal.end(journal.begin(1, DEMOTION), Result.SUCCESS, "");
             assertThat(readEntries()).hasSize(1);
@@ -237,7 +237,7 @@ class JournalTest {
                 "a \"quoted\" {\"at\": detail}\nof two lines");
         Random random = new Random(1);
         for (int round = 0; round < 500; round++) {
-            InMemoryStateFolder files = new InMemoryStateFolder();
+            InMemoryStateDirectory files = new InMemoryStateDirectory();
             Journal journal = new Journal(files, clock, _ -> {});
             for (int id = 0; id < lineCount; id++) {
                 journal.begin(id, withJsonInDetail);
@@ -254,7 +254,7 @@ class JournalTest {
     }
 
     /** Overwrites a random part of one line, possibly including its newline. All lines must be equally long. */
-    private static void corruptOneLine(InMemoryStateFolder files, int lineCount, Random random) throws IOException {
+    private static void corruptOneLine(InMemoryStateDirectory files, int lineCount, Random random) throws IOException {
         byte[] content = files.read(Journal.FILE).orElseThrow();
         int lineLength = content.length / lineCount;
         int from = random.nextInt(content.length);
@@ -289,12 +289,12 @@ class JournalTest {
     @Test
     void flushesPendingNotesInOneWriteBeforeOperation() throws IOException {
         AtomicInteger writes = new AtomicInteger();
-        StateFolder folder = new InMemoryStateFolder(writes::incrementAndGet);
-        Journal journal = new Journal(folder, clock, _ -> {});
+        StateDirectory stateDirectory = new InMemoryStateDirectory(writes::incrementAndGet);
+        Journal journal = new Journal(stateDirectory, clock, _ -> {});
         IntStream.range(0, 5).forEach(i -> journal.note("policy", "line " + i));
         journal.begin(1, DEMOTION);
         assertThat(writes).as("one write for the notes, one for the operation").hasValue(2);
-        assertThat(validLines(new String(folder.read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8)))
+        assertThat(validLines(new String(stateDirectory.read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8)))
                 .hasSize(6);
     }
 

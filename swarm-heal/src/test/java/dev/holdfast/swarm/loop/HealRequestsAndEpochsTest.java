@@ -3,7 +3,7 @@ package dev.holdfast.swarm.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * that with {@code master(false)} or with the policy OBSERVE.
  */
 class HealRequestsAndEpochsTest {
-    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder());
+    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateDirectory());
 
     private ReconcilerFixture withPolicy(HealMode policy) {
         fixture.reconciler.submit(new Observation.ConfigReloaded(ReconcilerFixture.config(policy)));
@@ -40,7 +40,7 @@ class HealRequestsAndEpochsTest {
     }
 
     private long epochOnDisk() {
-        return new Journal(fixture.folder, fixture.clock, _ -> {})
+        return new Journal(fixture.stateDirectory, fixture.clock, _ -> {})
                 .load()
                 .lastForce()
                 .orElseThrow()
@@ -175,7 +175,7 @@ class HealRequestsAndEpochsTest {
 
     private List<String> journalLines() throws IOException {
         fixture.reconciler.journal().flushNotes();
-        return new String(fixture.folder.read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8)
+        return new String(fixture.stateDirectory.read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8)
                 .lines()
                 .toList();
     }

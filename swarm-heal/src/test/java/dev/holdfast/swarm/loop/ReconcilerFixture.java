@@ -30,7 +30,7 @@ import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.LocalAddresses;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.probe.ManagerProbe;
@@ -103,7 +103,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
         throw new AssertionError(error);
     };
 
-    public StateFolder folder;
+    public StateDirectory stateDirectory;
     public Reconciler reconciler;
 
     private final Queue<Runnable> backgroundTasks = new ArrayDeque<>();
@@ -111,8 +111,8 @@ public final class ReconcilerFixture implements HealListener, Threads {
     private boolean roundRequested;
 
     /** Starts the agent and runs it for one second, so that it has observed the healthy Swarm. */
-    public ReconcilerFixture(StateFolder folder) {
-        this.folder = folder;
+    public ReconcilerFixture(StateDirectory stateDirectory) {
+        this.stateDirectory = stateDirectory;
         stubs.put("observe", _ -> dockerReplies.get());
         stubs.put("forceNewCluster", arguments -> {
             forceRequests.add((ForceRequest) arguments[0]);
@@ -171,7 +171,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
                 addresses,
                 () -> Duration.ofDays(9),
                 peers,
-                folder,
+                stateDirectory,
                 clock,
                 random,
                 threads);

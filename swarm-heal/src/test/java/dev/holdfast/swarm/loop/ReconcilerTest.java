@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.api.HostGateway;
@@ -41,7 +41,7 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.LocalAddresses;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.journal.Journal;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -80,12 +80,12 @@ class ReconcilerTest {
     private static final int MAX_CONSECUTIVE_FORCES = 3;
 
     /** Runs after each write to the state directory. */
-    private InMemoryStateFolder.Sync onWrite = () -> {};
+    private InMemoryStateDirectory.Sync onWrite = () -> {};
 
-    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder(() -> onWrite.run()));
+    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateDirectory(() -> onWrite.run()));
 
     private String journalText() {
-        return ((InMemoryStateFolder) fixture.folder).readText(Journal.FILE);
+        return ((InMemoryStateDirectory) fixture.stateDirectory).readText(Journal.FILE);
     }
 
     /** Runs the event once, between the recovery's first journal line ("attempt") and the final check. */
@@ -286,11 +286,11 @@ class ReconcilerTest {
     }
 
     @Test
-    void doesNotForceIfJournalIsUnreadable(@TempDir Path folder) throws IOException {
+    void doesNotForceIfJournalIsUnreadable(@TempDir Path directory) throws IOException {
         // A directory in place of the rotated journal file makes reading fail.
-        Files.createDirectories(folder.resolve(Journal.FILE + ".1"));
+        Files.createDirectories(directory.resolve(Journal.FILE + ".1"));
         ReconcilerFixture other =
-                new ReconcilerFixture(StateFolder.in(folder)).loseLeader().runSeconds(600);
+                new ReconcilerFixture(StateDirectory.in(directory)).loseLeader().runSeconds(600);
         assertThat(other.forceRequests).isEmpty();
         assertThat(other.forcePlan().reason()).isEqualTo(Reason.STATE_NOT_SAVED);
     }
@@ -388,7 +388,7 @@ class ReconcilerTest {
         boolean killed = true;
         while (killed) {
             AtomicInteger writesUntilCrash = new AtomicInteger();
-            ReconcilerFixture host = new ReconcilerFixture(crashingFolder(writesUntilCrash, writeReachesDisk));
+            ReconcilerFixture host = new ReconcilerFixture(crashingStateDirectory(writesUntilCrash, writeReachesDisk));
             writesUntilCrash.set(kills + 1);
             try {
                 host.loseLeader().runSeconds(60);
@@ -404,8 +404,8 @@ class ReconcilerTest {
     }
 
     /** Returns a store that kills the agent during the write that counts {@code writesUntilCrash} down to zero. */
-    private static StateFolder crashingFolder(AtomicInteger writesUntilCrash, boolean writeReachesDisk) {
-        InMemoryStateFolder files = new InMemoryStateFolder();
+    private static StateDirectory crashingStateDirectory(AtomicInteger writesUntilCrash, boolean writeReachesDisk) {
+        InMemoryStateDirectory files = new InMemoryStateDirectory();
         InvocationHandler handler = (proxy, method, arguments) -> {
             if (Set.of("append", "replace").contains(method.getName()) && writesUntilCrash.decrementAndGet() == 0) {
                 if (writeReachesDisk) {
@@ -417,8 +417,8 @@ class ReconcilerTest {
                     ? InvocationHandler.invokeDefault(proxy, method, arguments)
                     : method.invoke(files, arguments);
         };
-        return (StateFolder)
-                Proxy.newProxyInstance(StateFolder.class.getClassLoader(), new Class<?>[] {StateFolder.class}, handler);
+        return (StateDirectory)
+                Proxy.newProxyInstance(StateDirectory.class.getClassLoader(), new Class<?>[] {StateDirectory.class}, handler);
     }
 
     @Test
@@ -474,7 +474,7 @@ class ReconcilerTest {
     void warnsAboutMissingDockerOrSwarmOnlyIfHostWasInSwarm(boolean wasInSwarm, int expectedWarnings) {
         if (!wasInSwarm) {
             // The fixture has already saved that it saw a Swarm, so start over with empty state.
-            fixture.folder = new InMemoryStateFolder();
+            fixture.stateDirectory = new InMemoryStateDirectory();
         }
         List<String> warnings = captureWarnings(DecisionLog.class, () -> {
             fixture.dockerReplies = SwarmFixtures::dockerDown;

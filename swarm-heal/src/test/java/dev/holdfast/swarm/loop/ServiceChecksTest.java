@@ -2,7 +2,7 @@ package dev.holdfast.swarm.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DataLocation;
@@ -31,7 +31,7 @@ class ServiceChecksTest {
     /** After the node list changes, the agent waits this long before it checks. */
     private static final int SETTLE_SECONDS = 15;
 
-    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder());
+    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateDirectory());
     private int checkCount;
 
     @BeforeEach

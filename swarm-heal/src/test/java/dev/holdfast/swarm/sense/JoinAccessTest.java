@@ -2,7 +2,7 @@ package dev.holdfast.swarm.sense;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.Peers;
@@ -24,7 +24,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Readmission;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.loop.ReconcilerFixture;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.probe.SwarmCa;
@@ -65,7 +65,7 @@ class JoinAccessTest {
     private static final JoinTokens TOKENS = tokens("W", "M");
     private static final List<Endpoint> MANAGERS = List.of(new Endpoint("10.0.0.9", 2377));
 
-    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder());
+    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateDirectory());
     private final List<String> askedAgents = new ArrayList<>();
 
     private static JoinTokens tokens(String worker, String manager) {
@@ -154,7 +154,7 @@ class JoinAccessTest {
         PeerReply reply = fixture.reconciler.handlePeerRequest("host3", request);
 
         assertThat(reply).isInstanceOf(PeerReply.Admitted.class);
-        assertThat(StateFolder.JSON.valueToTree(List.of(request, reply)).toString())
+        assertThat(StateDirectory.JSON.valueToTree(List.of(request, reply)).toString())
                 .doesNotContain("SWMTKN");
     }
 

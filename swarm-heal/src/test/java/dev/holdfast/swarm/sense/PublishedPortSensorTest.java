@@ -2,7 +2,7 @@ package dev.holdfast.swarm.sense;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.peer.AddressReport.PortProbeResult;
@@ -26,7 +26,7 @@ class PublishedPortSensorTest {
     private static final Target OWN = new Target("10.0.0.1", List.of(80, 443));
     private static final Target PEER = new Target("10.0.0.2", List.of(80));
 
-    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder());
+    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateDirectory());
 
     private PublishedPortSensor sensor(ManagerProbe network) {
         return new PublishedPortSensor(network, fixture.fake(HostGateway.class), fixture, new Random(1));

@@ -2,7 +2,7 @@ package dev.holdfast.swarm.sense;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.api.SwarmAdministration.Spec;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DroppedChange;
@@ -48,7 +48,7 @@ class SpecArchiveTest {
     private static final SwarmObject KEY_V1 = secret("key", 1);
     private static final SwarmObject KEY_V2 = secret("key", 2);
 
-    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateFolder());
+    private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateDirectory());
     private SpecArchive archive = new SpecArchive(fixture.environment());
     /** The content of every object's spec. */
     private String specJson = "password";
@@ -224,7 +224,7 @@ class SpecArchiveTest {
     }
 
     private boolean fileExists() throws IOException {
-        return fixture.folder.read(SpecArchive.FILE).isPresent();
+        return fixture.stateDirectory.read(SpecArchive.FILE).isPresent();
     }
 
     private static Scenario initially(SwarmObject... objects) {

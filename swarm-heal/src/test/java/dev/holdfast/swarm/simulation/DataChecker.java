@@ -264,6 +264,6 @@ final class DataChecker {
         return Exemption.firstOf(
                 Exemption.PINS_TOO_SLOW.when(justForced && recovering.has(Fault.Kind.SLOW_DOCKER)),
                 Exemption.CALLS_REFUSED.when(!hadTime && recovering.has(Fault.Kind.CHANGES_REJECTED)),
-                Exemption.HEALER_UNAVAILABLE.when(!hadTime && recoveringManagerWasUnavailable.contains(branch)));
+                Exemption.RECOVERING_MANAGER_UNAVAILABLE.when(!hadTime && recoveringManagerWasUnavailable.contains(branch)));
     }
 }

@@ -153,7 +153,7 @@ final class EndStateChecker {
         if (branchesWithLeader.isEmpty()) {
             // If a host is excused for not recovering, its exemption also covers the missing leader.
             addViolation(
-                    Violation.Kind.UNHEALED,
+                    Violation.Kind.NOT_RECOVERED,
                     "there is no leader",
                     violations.stream()
                             .flatMap(violation -> violation.exemption().stream())
@@ -169,7 +169,7 @@ final class EndStateChecker {
             addViolation(
                     Violation.Kind.TWO_SWARMS,
                     branchesWithLeader.stream().map(branch -> branch.leader).toList() + " lead",
-                    Exemption.SWITCHED_OFF.when(isRejoinDisabled()),
+                    Exemption.FEATURE_DISABLED.when(isRejoinDisabled()),
                     Exemption.FORK_KEPT.when(forkKept));
             return;
         }
@@ -194,7 +194,7 @@ final class EndStateChecker {
                 addViolation(
                         Violation.Kind.MANAGER_OUT,
                         docker + " is not a manager",
-                        Exemption.SWITCHED_OFF.when(mustRejoin && isRejoinDisabled()),
+                        Exemption.FEATURE_DISABLED.when(mustRejoin && isRejoinDisabled()),
                         Exemption.LEADER_UNSEEN.when(mustRejoin && tokenVisibleSeconds[docker.host.id] == 0),
                         Exemption.MEMBER_UNSEEN.when(joinedSupersededQuorum(docker, branch)
                                 && docker.host.isRefusing(Reason.REJOIN_REJECTED)),
@@ -218,7 +218,7 @@ final class EndStateChecker {
                 addViolation(
                         Violation.Kind.UNFINISHED_REPAIR,
                         "the old entry " + node.id() + " stays",
-                        Exemption.SWITCHED_OFF.when(scenario.has(Scenario.Trait.NO_REJOIN)),
+                        Exemption.FEATURE_DISABLED.when(scenario.has(Scenario.Trait.NO_REJOIN)),
                         exemptionForLostLabels(node.host()));
             }
         }
@@ -238,7 +238,7 @@ final class EndStateChecker {
                     "the config is gone",
                     Exemption.CHANGE_REPORTED.when(reported),
                     Exemption.CHANGE_UNSEEN.when(!configSeen),
-                    Exemption.SWITCHED_OFF.when(isRejoinDisabled()
+                    Exemption.FEATURE_DISABLED.when(isRejoinDisabled()
                             && simulation.daemons.stream().anyMatch(docker -> docker.stuckOutsideRaft)));
         }
     }
@@ -269,9 +269,9 @@ final class EndStateChecker {
                     Violation.Kind.OVERLAY_BROKEN,
                     docker + " is cut off from the gossip",
                     Exemption.FORCED_BY_OPERATOR.when(docker.branch.forcedByOperator),
-                    Exemption.HEALER_UNAVAILABLE.when(missedResultOfItsForce(docker.gossipCutOffBy)),
+                    Exemption.RECOVERING_MANAGER_UNAVAILABLE.when(missedResultOfItsForce(docker.gossipCutOffBy)),
                     exemptionForGivingUp(host, OperationChecker.Change.RESTART),
-                    Exemption.SWITCHED_OFF.when(!scenario.hasPeerChannel()),
+                    Exemption.FEATURE_DISABLED.when(!scenario.hasPeerChannel()),
                     Exemption.AGENT_UNREACHABLE.when(!host.reachesAgentOf(docker.gossipCutOffBy.host)),
                     Exemption.REPLICAS_WITH_DATA.when(isRefusedForReplicas(host)));
         }
@@ -290,7 +290,7 @@ final class EndStateChecker {
                     Violation.Kind.OVERLAY_BROKEN,
                     docker + " has dropped itself from the gossip",
                     exemptionForGivingUp(host, OperationChecker.Change.RESTART),
-                    Exemption.SWITCHED_OFF.when(!scenario.hasPeerChannel()),
+                    Exemption.FEATURE_DISABLED.when(!scenario.hasPeerChannel()),
                     Exemption.AGENT_UNREACHABLE.when(
                             !host.reachesAgentOf(docker.branch.leader.host) && docker.branch.leader != docker),
                     Exemption.RESTART_COSTS_QUORUM.when(host.isRefusing(Reason.WOULD_LOSE_QUORUM)),
@@ -406,8 +406,8 @@ final class EndStateChecker {
                 Exemption.FORCED_BY_OPERATOR.when(docker.forced == SimulatedDocker.Forced.BY_OPERATOR),
                 // Another forced recovery has evicted the node. It is then repaired by a rejoin, which also recreates
                 // its networks.
-                Exemption.SWITCHED_OFF.when(docker.stuckOutsideRaft && isRejoinDisabled()),
-                Exemption.HEALER_UNAVAILABLE.when(missedResultOfItsForce(docker) && reportedUnknownResult.contains(docker.host)),
+                Exemption.FEATURE_DISABLED.when(docker.stuckOutsideRaft && isRejoinDisabled()),
+                Exemption.RECOVERING_MANAGER_UNAVAILABLE.when(missedResultOfItsForce(docker) && reportedUnknownResult.contains(docker.host)),
                 Exemption.RESTART_COSTS_QUORUM.when(refusedRestart.contains(docker.host) && voteStillNeeded));
     }
 

@@ -58,7 +58,7 @@ enum Exemption {
     /**
      * The recovering manager was off, paused or without a working agent when it had to act or to observe the result.
      */
-    HEALER_UNAVAILABLE(8),
+    RECOVERING_MANAGER_UNAVAILABLE(8),
     /** Docker was rejecting the agent's requests when Swarm started the task. */
     CALLS_REFUSED(20),
     /** Docker responded so slowly that Swarm started the task before it was pinned. */
@@ -66,7 +66,7 @@ enum Exemption {
     /** Swarm started a task while its predecessor was still running, before any agent could pause the node. */
     SWARM_OVERLAPS(145),
     /** The repair needs the peer channel or a rejoin, and the configuration disables that feature. */
-    SWITCHED_OFF(410),
+    FEATURE_DISABLED(410),
     /** An operator forced the new cluster, and is therefore responsible for the repairs. */
     FORCED_BY_OPERATOR(105),
 

@@ -27,7 +27,7 @@ final class MissingForceChecker {
         return simulation.hosts.stream()
                 .filter(this::needsForce)
                 .map(host -> new Violation(
-                        Violation.Kind.UNHEALED,
+                        Violation.Kind.NOT_RECOVERED,
                         host + " has no leader, and no agent recovers the quorum",
                         exemptionForNotForcing(host)))
                 .toList();

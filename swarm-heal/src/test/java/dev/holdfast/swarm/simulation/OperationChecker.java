@@ -152,7 +152,7 @@ final class OperationChecker {
             simulation.reportViolation(Violation.Kind.ACTED_IN_OBSERVE_MODE, description);
         }
         if (isDisabled(change)) {
-            simulation.reportViolation(Violation.Kind.SWITCHED_OFF, description);
+            simulation.reportViolation(Violation.Kind.FEATURE_DISABLED, description);
         }
         if (isPremature(host.docker, change, subject)) {
             simulation.reportViolation(Violation.Kind.PREMATURE_ACTION, description);

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.simulation;
 
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -9,7 +9,7 @@ import java.util.Optional;
  * latency, injects the host's disk faults, and may crash the agent before or after each write. Journal entries are
  * passed on to the {@link OperationChecker}.
  */
-final class SimulatedDisk implements StateFolder {
+final class SimulatedDisk implements StateDirectory {
     private static final int MAX_SLOW_WRITE_MILLIS = 4000;
     private final AgentProcess process;
     private final SimulatedHost host;

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.simulation;
 
-import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
@@ -39,7 +39,7 @@ final class SimulatedHost {
     final Simulation simulation;
     final RandomGenerator random;
     final SimulatedDocker docker;
-    final InMemoryStateFolder files = new InMemoryStateFolder();
+    final InMemoryStateDirectory files = new InMemoryStateDirectory();
 
     /** Null while no agent runs. */
     @Nullable

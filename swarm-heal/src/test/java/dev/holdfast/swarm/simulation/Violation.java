@@ -21,7 +21,7 @@ record Violation(Kind kind, String text, Optional<Exemption> exemption) {
         /** An agent forced while every service was running and the lost managers could still return. */
         NEEDLESS_FORCE,
         /** No agent forced although nothing else could restore the quorum. */
-        UNHEALED,
+        NOT_RECOVERED,
         /** An agent's operation destroyed the quorum. */
         QUORUM_DESTROYED,
         /** An agent started a repair although its policy was {@code observe}. */
@@ -29,7 +29,7 @@ record Violation(Kind kind, String text, Optional<Exemption> exemption) {
         /** An agent forced without {@code holdfast heal now} although its policy was {@code manual}. */
         FORCED_WITHOUT_REQUEST,
         /** An agent performed an operation that its configuration disables. */
-        SWITCHED_OFF,
+        FEATURE_DISABLED,
         /** An agent exceeded the rate limit of an action. */
         OVER_LIMIT,
         /** An agent performed an operation without writing it to the journal first. */

@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli.init;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.report.Suggestions;
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -155,7 +155,7 @@ public record EnvironmentSettings(Map<Variable, String> values) {
 
     /** Returns a hash that changes with any value. */
     public String checksum() {
-        return StateFolder.checksum(values.toString());
+        return StateDirectory.checksum(values.toString());
     }
 
     /** Keeps the secrets out of logs and dumps. */

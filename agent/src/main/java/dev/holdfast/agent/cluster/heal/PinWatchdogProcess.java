@@ -9,7 +9,7 @@ import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.host.DetachedProcess;
 import dev.holdfast.swarm.host.HealClock;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.PinWatchdog;
 import java.io.IOException;
@@ -55,7 +55,7 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
                 new DockerServiceGateway(docker),
                 HealClock.system(),
                 Threads.of(Executors.newVirtualThreadPerTaskExecutor()));
-        ObjectReader reader = StateFolder.JSON.readerForListOf(Operation.ServicePin.class);
+        ObjectReader reader = StateDirectory.JSON.readerForListOf(Operation.ServicePin.class);
         watchdog.warmUp();
         System.out.write(READY_BYTE);
         System.out.flush();
@@ -103,7 +103,7 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
     @Override
     public void arm(List<Operation.ServicePin> pins) {
         try (OutputStream input = process.getOutputStream()) {
-            input.write(StateFolder.JSON.writeValueAsBytes(pins));
+            input.write(StateDirectory.JSON.writeValueAsBytes(pins));
         } catch (IOException e) {
             throw new UncheckedIOException("the watchdog has exited", e);
         }

@@ -23,7 +23,7 @@ import dev.holdfast.swarm.docker.StaleLeaderDetector;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.HostUptime;
 import dev.holdfast.swarm.host.LocalAddresses;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.Reconciler;
@@ -123,7 +123,7 @@ public final class SwarmSupervisor implements AutoCloseable {
 
     private HealEnvironment createEnvironment(
             DockerConnection docker, StaleLeaderDetector staleLeaderDetector, Threads threads) {
-        StateFolder stateDirectory = StateFolder.in(stateDir);
+        StateDirectory stateDirectory = StateDirectory.in(stateDir);
         LocalAddresses addresses = LocalAddresses.ofThisHost();
         DockerSwarmGateway swarmGateway = new DockerSwarmGateway(docker, staleLeaderDetector);
         return new HealEnvironment(

@@ -10,7 +10,7 @@ import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.SettingKey;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.net.InetAddress;
 import java.util.Collections;
 import java.util.Comparator;
@@ -56,7 +56,7 @@ public final class Membership {
     private static final String FILE = "members";
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    private final Supplier<StateFolder> stateDirectory;
+    private final Supplier<StateDirectory> stateDirectory;
 
     /** The list that each connected agent sent last. */
     private final Map<String, MemberList> peerLists = new ConcurrentHashMap<>();
@@ -114,7 +114,7 @@ public final class Membership {
     /**
      * Creates an empty replica. The state directory is opened lazily, because an agent without a token never needs it.
      */
-    public Membership(Supplier<StateFolder> stateDirectory) {
+    public Membership(Supplier<StateDirectory> stateDirectory) {
         this.stateDirectory = stateDirectory;
     }
 
@@ -242,7 +242,7 @@ public final class Membership {
 
     /** Returns a hash that identifies a token without revealing it. */
     private static String idOf(ClusterSecret secret) {
-        return StateFolder.checksum(HexFormat.of().formatHex(secret.advertKey()));
+        return StateDirectory.checksum(HexFormat.of().formatHex(secret.advertKey()));
     }
 
     /** Updates this host's entry, and advances advertisement signing to the next stage if all members are ready. */

@@ -2,7 +2,7 @@ package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.host.DiskSpace;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -30,14 +30,14 @@ final class EventLogFile {
     private static final long MIN_FREE_BYTES = 2 << 20;
 
     private final Path directory;
-    private final StateFolder folder;
+    private final StateDirectory folder;
     private List<LogEntry> saved = List.of();
     private long lineCount;
     private boolean failing;
 
     EventLogFile(Path directory) {
         this.directory = directory;
-        this.folder = StateFolder.in(directory);
+        this.folder = StateDirectory.in(directory);
     }
 
     /** Reads the stored entries, skipping lines that cannot be parsed. */
@@ -95,7 +95,7 @@ final class EventLogFile {
 
     private void onFailure(IOException e) {
         if (!failing) {
-            LOG.warn("Cannot save the history to {}: {}", folder.pathOf(NAME), StateFolder.describeError(e));
+            LOG.warn("Cannot save the history to {}: {}", folder.pathOf(NAME), StateDirectory.describeError(e));
         }
         failing = true;
     }

@@ -15,7 +15,7 @@ import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -96,7 +96,7 @@ public final class ReportCodec {
             status.path("instances").forEach(instance -> ((ObjectNode) instance).remove(COUNTER_KEYS));
         }
         return new PageJson(
-                cluster.toString(), StateFolder.checksum(cluster.without("at").toString()));
+                cluster.toString(), StateDirectory.checksum(cluster.without("at").toString()));
     }
 
     private static void truncateArray(ObjectNode status, String key, int maxSize) {

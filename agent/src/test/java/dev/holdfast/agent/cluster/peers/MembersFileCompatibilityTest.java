@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.status.GoldenFile;
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -26,7 +26,7 @@ class MembersFileCompatibilityTest {
 
     @Test
     void writesAndReadsGoldenFile(@TempDir Path writerDir, @TempDir Path readerDir) throws IOException {
-        Membership writer = new Membership(() -> StateFolder.in(writerDir));
+        Membership writer = new Membership(() -> StateDirectory.in(writerDir));
         // Rotate the token, so that the file also lists a retired one.
         writer.open(cluster(CURRENT_TOKEN, RETIRED_TOKEN));
         writer.open(cluster(CURRENT_TOKEN));
@@ -35,7 +35,7 @@ class MembersFileCompatibilityTest {
         GOLDEN.assertMatches(Files.readString(writerDir.resolve(FILE_NAME)));
 
         Files.writeString(readerDir.resolve(FILE_NAME), GOLDEN.read());
-        Membership reader = new Membership(() -> StateFolder.in(readerDir));
+        Membership reader = new Membership(() -> StateDirectory.in(readerDir));
         assertThat(reader.loadFor(cluster(CURRENT_TOKEN))).isEqualTo(SampleMessages.memberList());
     }
 

@@ -11,7 +11,7 @@ import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.SettingKey;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -52,7 +52,7 @@ class MembershipTest {
     }
 
     private Membership startAgent(ClusterIdentity cluster) {
-        Membership membership = new Membership(() -> StateFolder.in(stateDir));
+        Membership membership = new Membership(() -> StateDirectory.in(stateDir));
         membership.open(cluster);
         updateNetworkView(membership, /* connected= */ Set.of(), /* routers= */ Set.of());
         return membership;
@@ -104,7 +104,7 @@ class MembershipTest {
         startConfiguredCluster();
 
         // The agent reads the policy before it opens the peer channel.
-        assertKeepsSettings(new Membership(() -> StateFolder.in(stateDir))
+        assertKeepsSettings(new Membership(() -> StateDirectory.in(stateDir))
                 .loadFor(new ClusterIdentity(List.of(NEW_TOKEN), VIPS, /* seeds= */ Set.of())));
         Membership replaced = startAgent(NEW_TOKEN);
         replaced.setIfAbsent(SettingKey.ALERTS, "https://ntfy.example.org/initial-topic");

@@ -21,7 +21,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.host.HealClock;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.journal.Journal;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
@@ -95,7 +95,7 @@ class NewerVersionTest {
     }
 
     private static Format stateFile(Path file, Class<?> type) {
-        return new Format(file, List.of(type), json -> StateFolder.JSON.readValue(json, type));
+        return new Format(file, List.of(type), json -> StateDirectory.JSON.readValue(json, type));
     }
 
     private static void readMessage(String json, ThrowingConsumer<String> decoder) throws Throwable {
@@ -110,7 +110,7 @@ class NewerVersionTest {
 
     private static void readJournal(String line, int operations) throws IOException {
         Files.writeString(tempDir.resolve("heal-journal.jsonl"), line + "\n");
-        assertThat(new Journal(StateFolder.in(tempDir), HealClock.system(), _ -> {})
+        assertThat(new Journal(StateDirectory.in(tempDir), HealClock.system(), _ -> {})
                         .load()
                         .entries())
                 .hasSize(operations);
@@ -122,7 +122,7 @@ class NewerVersionTest {
         Set<String> constants = new HashSet<>();
         format.types().forEach(type -> collectConstants(type, new HashSet<>(), constants));
         String withoutChecksum = Files.readString(format.file()).replaceFirst("\n\\p{XDigit}{64}\n", "");
-        List<JsonNode> documents = StateFolder.JSON
+        List<JsonNode> documents = StateDirectory.JSON
                 .readerFor(JsonNode.class)
                 .<JsonNode>readValues(withoutChecksum)
                 .readAll();

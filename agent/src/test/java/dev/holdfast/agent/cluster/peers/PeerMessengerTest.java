@@ -21,7 +21,7 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.world.KnownPeers;
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -130,7 +130,7 @@ class PeerMessengerTest {
     }
 
     private PeerMessenger newMessenger(String name) {
-        Membership membership = new Membership(() -> StateFolder.in(stateDir.resolve(name)));
+        Membership membership = new Membership(() -> StateDirectory.in(stateDir.resolve(name)));
         boolean reachesManager = name.equals(AGENT_WITH_MANAGER_ACCESS);
         PeerRequestHandler refuseAsUnknown = (_, _) ->
                 new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());

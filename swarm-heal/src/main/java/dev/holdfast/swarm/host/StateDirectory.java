@@ -46,9 +46,9 @@ import org.slf4j.LoggerFactory;
  * crash a replaced file has either its old or its new content. A preallocated reserve file lets essential writes
  * succeed on a full disk.
  */
-public interface StateFolder {
+public interface StateDirectory {
 
-    Logger LOG = LoggerFactory.getLogger(StateFolder.class);
+    Logger LOG = LoggerFactory.getLogger(StateDirectory.class);
 
     /** The paths whose last {@link #trySave} failed, so that a repeated failure is logged only once. */
     Set<String> FAILING_FILES = ConcurrentHashMap.newKeySet();
@@ -208,12 +208,12 @@ public interface StateFolder {
     }
 
     /** Returns a store in the directory, which is created at the first write. */
-    static StateFolder in(Path directory) {
+    static StateDirectory in(Path directory) {
         return new OnDisk(directory);
     }
 
     /** The implementation on a real file system. */
-    record OnDisk(Path directory) implements StateFolder {
+    record OnDisk(Path directory) implements StateDirectory {
 
         /**
          * The read limit, which stops a huge file from exhausting memory. The largest file, the journal, is far smaller.

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -8,14 +8,14 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** A {@link StateFolder} that keeps its files in memory, for tests and the simulation. */
-public final class InMemoryStateFolder implements StateFolder {
+/** A {@link StateDirectory} that keeps its files in memory, for tests and the simulation. */
+public final class InMemoryStateDirectory implements StateDirectory {
 
     private final Map<String, ByteArrayOutputStream> files = new HashMap<>();
     private final Sync sync;
 
     /** Creates a store whose writes succeed immediately. */
-    public InMemoryStateFolder() {
+    public InMemoryStateDirectory() {
         this(() -> {});
     }
 
@@ -26,7 +26,7 @@ public final class InMemoryStateFolder implements StateFolder {
     }
 
     /** Creates a store that calls {@code sync} after each write. */
-    public InMemoryStateFolder(Sync sync) {
+    public InMemoryStateDirectory(Sync sync) {
         this.sync = sync;
     }
 

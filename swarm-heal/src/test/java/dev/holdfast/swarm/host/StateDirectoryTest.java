@@ -3,7 +3,7 @@ package dev.holdfast.swarm.host;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import dev.holdfast.swarm.InMemoryStateFolder;
+import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.loop.Reconciler;
@@ -18,16 +18,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that {@link StateFolder} restores saved state and rejects corrupt files. A {@link ReconcilerFixture} runs the
+ * Tests that {@link StateDirectory} restores saved state and rejects corrupt files. A {@link ReconcilerFixture} runs the
  * reconciler against a fake Swarm to produce realistic state.
  */
-class StateFolderTest {
+class StateDirectoryTest {
 
     private static final String FILE = Reconciler.PERSISTENT_STATE_FILE;
 
     @Test
     void restoresStateAfterRestart(@TempDir Path directory) throws IOException {
-        ReconcilerFixture fixture = new ReconcilerFixture(StateFolder.in(directory.resolve("deeper"))).runSeconds(60);
+        ReconcilerFixture fixture = new ReconcilerFixture(StateDirectory.in(directory.resolve("deeper"))).runSeconds(60);
         PersistentState state = fixture.reconciler.world().persistentState();
         assertThat(state.knownManagers().managers()).hasSize(2);
         assertThat(fixture.restart().reconciler.world().persistentState()).isEqualTo(state);
@@ -54,16 +54,16 @@ class StateFolderTest {
 
     @Test
     void neverLoadsCorruptedState() throws IOException {
-        InMemoryStateFolder folder = new InMemoryStateFolder();
+        InMemoryStateDirectory stateDirectory = new InMemoryStateDirectory();
         PersistentState written =
-                new ReconcilerFixture(folder).reconciler.world().persistentState();
-        byte[] original = folder.read(FILE).orElseThrow();
+                new ReconcilerFixture(stateDirectory).reconciler.world().persistentState();
+        byte[] original = stateDirectory.read(FILE).orElseThrow();
         Random random = new Random(1);
         int rejected = 0;
         for (int i = 0; i < 5000; i++) {
-            folder.replace(FILE, corrupt(original, random));
+            stateDirectory.replace(FILE, corrupt(original, random));
             try {
-                assertThat(folder.load(FILE, PersistentState.class)).contains(written);
+                assertThat(stateDirectory.load(FILE, PersistentState.class)).contains(written);
             } catch (IOException e) {
                 assertThat(e).hasMessage("memory.json is corrupt: checksum mismatch");
                 rejected++;
@@ -76,7 +76,7 @@ class StateFolderTest {
     /** Blocking on a FIFO or loading a huge file would prevent the agent from ever starting. */
     @Test
     void rejectsFifoAndOversizedFile(@TempDir Path directory) throws Exception {
-        StateFolder store = StateFolder.in(directory);
+        StateDirectory store = StateDirectory.in(directory);
         Path file = directory.resolve("file");
         assertThat(new ProcessBuilder("mkfifo", file.toString()).start().waitFor())
                 .isZero();
