@@ -24,7 +24,7 @@ public final class FakeClock implements HealClock {
         return Optional.of("boot" + boots);
     }
 
-    /** Changes the boot id, which invalidates all earlier readings of the monotonic clock. */
+    /** Changes the boot ID, which invalidates all earlier readings of the monotonic clock. */
     public synchronized void reboot() {
         boots++;
     }

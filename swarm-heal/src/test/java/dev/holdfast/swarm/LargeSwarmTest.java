@@ -37,7 +37,7 @@ class LargeSwarmTest {
     private static final int RUNNING_TASKS = 5_000;
 
     /**
-     * A task of realistic size. The arguments are id, service id, slot, desired state, day of the month, state and
+     * A task of realistic size. The arguments are ID, service ID, slot, desired state, day of the month, state and
      * error.
      */
     private static final String TASK = """

@@ -25,7 +25,7 @@ public record JoinTokens(Secret worker, Secret manager) {
         return asManager ? manager : worker;
     }
 
-    /** Creates a signed request to readmit the host that had this node id. */
+    /** Creates a signed request to readmit the host that had this node ID. */
     public PeerRequest.Readmit createRequest(String nodeId) {
         return new PeerRequest.Readmit(nodeId, hmac("readmit " + nodeId));
     }
@@ -44,7 +44,7 @@ public record JoinTokens(Secret worker, Secret manager) {
         return constantTimeEquals(createRequest(request.formerNodeId()).proof(), request.proof());
     }
 
-    /** Returns whether the reply was signed for this node id with the same tokens. */
+    /** Returns whether the reply was signed for this node ID with the same tokens. */
     public boolean isAuthentic(String nodeId, PeerReply.Admitted reply) {
         return constantTimeEquals(
                 createAdmission(nodeId, reply.asManager(), reply.managers()).proof(), reply.proof());

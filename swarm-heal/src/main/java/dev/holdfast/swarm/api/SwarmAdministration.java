@@ -98,12 +98,12 @@ public interface SwarmAdministration {
     /**
      * Passes the spec of each Swarm object to the consumer.
      *
-     * @return the ids of the nodes that were healthy after the specs had been read
+     * @return the IDs of the nodes that were healthy after the specs had been read
      */
     ApiReply<Set<String>> readSpecs(Consumer<Spec> consumer);
 
     /**
-     * The spec of one Swarm object, without ids and without Holdfast's own additions.
+     * The spec of one Swarm object, without IDs and without Holdfast's own additions.
      *
      * @param fingerprint a hash that changes when the spec does
      * @param json the spec itself; empty if it is not to be saved

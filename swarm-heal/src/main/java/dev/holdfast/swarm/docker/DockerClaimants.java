@@ -53,7 +53,7 @@ final class DockerClaimants {
     }
 
     /**
-     * Returns, by container id, the last signal sent to each container since its start. Only Docker's events show
+     * Returns, by container ID, the last signal sent to each container since its start. Only Docker's events show
      * that a container is being stopped.
      */
     private static Map<String, String> readLastSignals(DockerApi api) {
@@ -140,7 +140,7 @@ final class DockerClaimants {
         if (networks.isEmpty() || networks.containsKey("host") || networks.containsKey("ingress")) {
             return false;
         }
-        // The ingress network can have another name. Inspecting a network by its full id needs no Swarm leader.
+        // The ingress network can have another name. Inspecting a network by its full ID needs no Swarm leader.
         return networks.values().stream().noneMatch(network -> isIngress(api, text(network.getNetworkID())));
     }
 

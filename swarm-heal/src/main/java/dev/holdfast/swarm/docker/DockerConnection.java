@@ -115,7 +115,7 @@ public final class DockerConnection {
         return reply;
     }
 
-    /** Removes the query from a path, and replaces an object's id or name with {@code {id}}. */
+    /** Removes the query from a path, and replaces an object's ID or name with {@code {id}}. */
     private static String toEndpoint(String pathAndQuery) {
         String path = pathAndQuery.split("\\?", 2)[0];
         if (PATH_WITHOUT_ID.matcher(path).matches()) {

@@ -74,7 +74,7 @@ record DockerInventory(DockerApi api) {
         return spec == null ? toItemWithoutSpec(kind, object) : toItemWithSpec(kind, object, spec);
     }
 
-    /** Converts a network. It needs no fingerprint, because it cannot be changed, only recreated under another id. */
+    /** Converts a network. It needs no fingerprint, because it cannot be changed, only recreated under another ID. */
     private static Optional<Item> toItemWithoutSpec(Kind kind, RawObject network) {
         if (network.ingress()) {
             return Optional.empty();

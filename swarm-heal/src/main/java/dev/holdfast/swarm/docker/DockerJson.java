@@ -177,8 +177,8 @@ final class DockerJson {
         Previous previous;
 
         /**
-         * Returns whether the last update added Holdfast's placement constraint. Swarm reports that update as unfinished
-         * while the pinned host is down.
+         * Returns whether the last update added Holdfast's placement constraint. Swarm reports that update as
+         * unfinished while the pinned host is down.
          */
         boolean lastUpdateWasPin() {
             return previous != null

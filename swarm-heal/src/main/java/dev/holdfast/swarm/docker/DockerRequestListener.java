@@ -10,7 +10,7 @@ public interface DockerRequestListener {
      * Called on the requesting thread after a request has completed, failed or timed out. Must return quickly.
      *
      * @param method the HTTP method
-     * @param endpoint the path without its query and with ids and names replaced, such as {@code /nodes/{id}/update}
+     * @param endpoint the path without its query and with IDs and names replaced, such as {@code /nodes/{id}/update}
      */
     void onRequestCompleted(String method, String endpoint, ApiReply<?> reply, Duration duration);
 }

@@ -32,11 +32,11 @@ record DockerSpecs(DockerApi api) {
     private static final int FINGERPRINT_LENGTH = 16;
 
     /**
-     * Passes each spec to the consumer and stops at the first failure. Returns the ids of the nodes that are healthy
+     * Passes each spec to the consumer and stops at the first failure. Returns the IDs of the nodes that are healthy
      * at the end.
      */
     ApiReply<Set<String>> read(Consumer<Spec> consumer) {
-        // Networks are read first, because service specs refer to them by id.
+        // Networks are read first, because service specs refer to them by ID.
         Map<String, String> networkNames = new HashMap<>();
         Consumer<ObjectNode> onNetwork = network -> {
             networkNames.put(text(network, "Id"), text(network, "Name"));
@@ -96,7 +96,7 @@ record DockerSpecs(DockerApi api) {
         return specWithJson(Kind.CONFIG, text(rawSpec(config), "Name"), rawSpec(config));
     }
 
-    /** Uses the id as the fingerprint, because a secret's content is unreadable and immutable. */
+    /** Uses the ID as the fingerprint, because a secret's content is unreadable and immutable. */
     private static Spec secretSpec(RawObject secret) {
         return new Spec(Kind.SECRET, text(rawSpec(secret), "Name"), text(secret.id()), Optional.empty());
     }
@@ -127,7 +127,7 @@ record DockerSpecs(DockerApi api) {
                 "Options",
                 "Labels");
         if (network.path("Options") instanceof ObjectNode options) {
-            // Docker assigns the VXLAN id, so a redeployed network may get another one.
+            // Docker assigns the VXLAN ID, so a redeployed network may get another one.
             options.remove("com.docker.network.driver.overlay.vxlanid_list");
         }
         if (network.at("/ConfigFrom/Network").asText().isEmpty()) {

@@ -27,7 +27,7 @@ public final class DockerUserPins {
         this.api = new DockerApi(client, DockerApi.READ_TIMEOUT);
     }
 
-    /** Returns the details of all services by id. Requires a leader. */
+    /** Returns the details of all services by ID. Requires a leader. */
     public ApiReply<Map<String, PinCandidate.Details>> listDetails() {
         MountClassifier mounts = MountClassifier.ofThisHost(api);
         Map<String, PinCandidate.Details> details = new HashMap<>();

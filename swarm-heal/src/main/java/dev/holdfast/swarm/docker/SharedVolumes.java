@@ -39,7 +39,7 @@ final class SharedVolumes {
      */
     private static final int MAX_PER_SLOT = 5;
 
-    /** The length of a container id in the output of {@code docker ps}. */
+    /** The length of a container ID in the output of {@code docker ps}. */
     private static final int SHORT_ID_LENGTH = 12;
 
     private record ListedContainer(

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  * <em>dropped off</em> the network: its name does not resolve, and other hosts cannot reach it.
  */
 final class StandaloneContainers {
-    /** The length of a Swarm network's id. The ids of local networks have 64 characters. */
+    /** The length of a Swarm network's ID. The IDs of local networks have 64 characters. */
     private static final int SWARM_ID_LENGTH = 25;
 
     private static final String NEWEST_STOPPED =

@@ -216,7 +216,8 @@ public interface StateDirectory {
     record OnDisk(Path directory) implements StateDirectory {
 
         /**
-         * The read limit, which stops a huge file from exhausting memory. The largest file, the journal, is far smaller.
+         * The read limit, which stops a huge file from exhausting memory. The largest file, the journal, is far
+         * smaller.
          */
         private static final int MAX_BYTES = 4 << 20;
 

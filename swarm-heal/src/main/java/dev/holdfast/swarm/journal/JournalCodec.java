@@ -165,7 +165,7 @@ final class JournalCodec {
         try {
             Operation operation =
                     StateDirectory.JSON.treeToValue(line.path("call"), action.get().operationType());
-            // A line from before the execution has neither "begun" nor "result". Unless a later line with the same id
+            // A line from before the execution has neither "begun" nor "result". Unless a later line with the same ID
             // replaces its entry, the agent stopped during the operation, and the result is unknown.
             return Optional.of(new ActionHistory.Entry(
                     HexFormat.fromHexDigitsToLong(line.path("id").asText()),

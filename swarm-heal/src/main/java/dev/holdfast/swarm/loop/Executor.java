@@ -265,7 +265,7 @@ final class Executor {
 
     /**
      * Returns whether a peer has announced an action at the same time as this host, and is the one that must back
-     * off. The gate blocks both hosts. It imposes a backoff only on the host with the higher node id; the other
+     * off. The gate blocks both hosts. It imposes a backoff only on the host with the higher node ID; the other
      * host's wait ends at once.
      */
     private static boolean hasPriorityOverConflictingPeer(Plan plan, World current) {

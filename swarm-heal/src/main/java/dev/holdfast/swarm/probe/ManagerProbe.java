@@ -91,8 +91,8 @@ public interface ManagerProbe {
         private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
         /**
-         * How many refusals in a row must coincide with an ICMP error to prove a firewall. Unrelated traffic causes ICMP
-         * errors too.
+         * How many refusals in a row must coincide with an ICMP error to prove a firewall. Unrelated traffic causes
+         * ICMP errors too.
          */
         private static final int ICMP_REJECTIONS_NEEDED = 4;
 

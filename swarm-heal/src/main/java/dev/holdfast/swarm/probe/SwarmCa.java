@@ -26,7 +26,7 @@ import javax.net.ssl.TrustManagerFactory;
  * A Swarm's certificate authority, which is used to verify that an endpoint really is a manager of that Swarm. The CA
  * survives a forced recovery, and an outsider cannot obtain a manager certificate from it.
  *
- * @param clusterId the cluster id, which is part of every node certificate
+ * @param clusterId the cluster ID, which is part of every node certificate
  * @param trustRoot the CA's certificate in PEM format
  */
 public record SwarmCa(String clusterId, String trustRoot) {
@@ -43,7 +43,7 @@ public record SwarmCa(String clusterId, String trustRoot) {
      * Returns whether another manager of this Swarm listens at the endpoint. The TLS handshake proves that the
      * server has the key of a manager certificate signed by this CA.
      *
-     * @param ownNodeId this node's id, which is rejected because an attacker could redirect the connection back to
+     * @param ownNodeId this node's ID, which is rejected because an attacker could redirect the connection back to
      *     this node
      * @param timeout the time limit of the whole check
      */

@@ -89,7 +89,9 @@ public interface WitnessProbe {
             return new ProbeResult(witness, Outcome.ELSEWHERE, detail);
         }
 
-        /** Returns the witness's current address, or empty if there is no default gateway or the name does not resolve. */
+        /**
+         * Returns the witness's current address, or empty if there is no default gateway or the name does not resolve.
+         */
         public static Optional<InetAddress> addressOf(Witness witness, Optional<InetAddress> swarmAddress) {
             return switch (witness) {
                 case Witness.Gateway _ ->

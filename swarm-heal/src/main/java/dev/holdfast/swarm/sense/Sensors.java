@@ -238,7 +238,7 @@ public final class Sensors {
         return outcomes;
     }
 
-    /** Returns the ids of the other nodes whose gossip port is open. Workers listen on that port too. */
+    /** Returns the IDs of the other nodes whose gossip port is open. Workers listen on that port too. */
     private Set<String> findReachableNodes(TaskMap taskMap) {
         List<TaskMap.Node> others = taskMap.nodes().values().stream()
                 .filter(node -> !taskMap.nodeId().equals(Optional.of(node.id()))

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * an operator can redeploy them.
  *
  * <p>Each {@link #scanAndUpdate} reads all objects, and compares their <em>fingerprints</em> with the previous
- * scan's. A fingerprint is a hash of the spec or, for a secret, its id. A change goes through these stages:
+ * scan's. A fingerprint is a hash of the spec or, for a secret, its ID. A change goes through these stages:
  *
  * <ol>
  *   <li>It is <em>at risk</em> from when a scan finds it. It expires after {@link #LOSS_DETECTION_DELAY}, but not
@@ -77,7 +77,7 @@ public final class SpecArchive {
                 return false;
             }
             if (summary.kind().isSecret()) {
-                // A redeployed secret gets a new id and its content is unreadable, so any id but the old one counts.
+                // A redeployed secret gets a new ID and its content is unreadable, so any ID but the old one counts.
                 return !fingerprint.equals(oldFingerprint);
             }
             return fingerprint.equals(newSpec.map(Spec::fingerprint));

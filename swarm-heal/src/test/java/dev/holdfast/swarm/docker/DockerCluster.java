@@ -118,7 +118,7 @@ final class DockerCluster implements AutoCloseable {
         namespaces.clear();
     }
 
-    /** Removes the namespaces that killed test runs have left behind. Each name contains the process id of its run. */
+    /** Removes the namespaces that killed test runs have left behind. Each name contains the process ID of its run. */
     private static void removeStaleNamespaces() throws IOException, InterruptedException {
         Pattern name = Pattern.compile("hfkp(\\d+?)[s1-9]");
         for (String line : DockerProcess.run("ip", "netns", "list").lines().toList()) {

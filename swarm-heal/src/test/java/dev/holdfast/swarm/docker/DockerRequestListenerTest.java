@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests which endpoints a {@link DockerConnection} reports to its listener. They become metric tags, so they must not
- * contain ids or names. The client's socket does not exist, so every request fails immediately.
+ * contain IDs or names. The client's socket does not exist, so every request fails immediately.
  */
 class DockerRequestListenerTest {
     private final List<String> endpoints = new ArrayList<>();

@@ -97,7 +97,7 @@ class RealDockerTest {
         remove(secondNamespace);
     }
 
-    /** Removes the namespaces that killed test runs have left behind. Each name contains the process id of its run. */
+    /** Removes the namespaces that killed test runs have left behind. Each name contains the process ID of its run. */
     private static void removeStale() throws IOException, InterruptedException {
         Pattern name = Pattern.compile("hfsw(\\d+)[ab]");
         for (String line : DockerProcess.run("ip", "netns", "list").lines().toList()) {

@@ -254,7 +254,7 @@ class RejoinRealDockerTest {
         return new Pair(first.get(), second.get());
     }
 
-    /** Creates a Swarm in which both hosts are managers, and returns the node id of host 2. */
+    /** Creates a Swarm in which both hosts are managers, and returns the node ID of host 2. */
     private static String createTwoManagerSwarm(DockerCluster cluster) throws IOException, InterruptedException {
         awaitPoll(cluster, 1, snapshot -> snapshot.state() == SwarmState.INACTIVE);
         awaitPoll(cluster, 2, snapshot -> snapshot.state() == SwarmState.INACTIVE);
@@ -290,7 +290,7 @@ class RejoinRealDockerTest {
     }
 
     /**
-     * Runs both agents until they have persisted the node id of host 2, and host 2 has saved the join tokens. Then
+     * Runs both agents until they have persisted the node ID of host 2, and host 2 has saved the join tokens. Then
      * stops them.
      */
     private void runAgentsUntilStateIsSaved(DockerCluster cluster, String secondNodeId) {
@@ -316,7 +316,7 @@ class RejoinRealDockerTest {
     }
 
     /**
-     * Waits until host 2 is a manager again under a new node id, and verifies that it left once and journaled no
+     * Waits until host 2 is a manager again under a new node ID, and verifies that it left once and journaled no
      * token.
      */
     private void awaitRejoin(

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that {@link StateDirectory} restores saved state and rejects corrupt files. A {@link ReconcilerFixture} runs the
- * reconciler against a fake Swarm to produce realistic state.
+ * Tests that {@link StateDirectory} restores saved state and rejects corrupt files. A {@link ReconcilerFixture} runs
+ * the reconciler against a fake Swarm to produce realistic state.
  */
 class StateDirectoryTest {
 

@@ -78,7 +78,7 @@ class JournalTest {
         ActionHistory.Entry begun = journal.begin(1, DEMOTION);
         clock.advance(Duration.ofSeconds(10));
         ActionHistory.Entry failed = journal.end(begun, Result.FAILURE, "no");
-        // This operation never ends in the journal. Its negative id also tests the encoding of ids.
+        // This operation never ends in the journal. Its negative ID also tests the encoding of IDs.
         ActionHistory.Entry unfinished = journal.begin(-2, DEMOTION);
         ActionHistory.Entry crashed =
                 unfinished.end(Result.UNKNOWN, "the agent stopped before the action finished", clock.timestamp());

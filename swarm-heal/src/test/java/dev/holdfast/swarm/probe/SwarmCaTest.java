@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests {@link SwarmCa#verifyManager} against a local TLS server. The certificates are generated with
- * {@code keytool}, and have Swarm's subject format: node id, role and cluster id.
+ * {@code keytool}, and have Swarm's subject format: node ID, role and cluster ID.
  */
 class SwarmCaTest {
     private static final String PASSWORD = "changeit";

@@ -8,8 +8,8 @@ package dev.holdfast.swarm.simulation;
  * @param startSecond when the fault begins, counted from the start of the simulation
  * @param durationSeconds how long the fault lasts, or {@link #PERMANENT}
  * @param host the affected host; for {@link Kind#PARTITION}, the hosts on one side as a {@link Bits} set
- * @param other the second host of {@link Kind#TWO_WAY_LOSS} and {@link Kind#ONE_WAY_LOSS}; for {@link Kind#CLOCK_JUMP}, the jump
- *     in hours
+ * @param other the second host of {@link Kind#TWO_WAY_LOSS} and {@link Kind#ONE_WAY_LOSS}; for {@link Kind#CLOCK_JUMP},
+ *     the jump in hours
  * @param network the affected network
  */
 public record Fault(Kind kind, int startSecond, int durationSeconds, int host, int other, int network) {
@@ -19,7 +19,9 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
 
     private static final int UNUSED = 0;
 
-    /** The kinds of fault. The order matters, because {@link ScenarioGenerator} draws from ranges of these constants. */
+    /**
+     * The kinds of fault. The order matters, because {@link ScenarioGenerator} draws from ranges of these constants.
+     */
     public enum Kind {
         /** The host loses power, and boots when the fault ends. */
         POWER_OFF,
@@ -75,11 +77,16 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
         GOSSIP_LOST,
         /** An operator deploys the unchanged stack, after which Swarm forgets the tasks that wait for a node. */
         DEPLOY,
-        /** The daemon lists every gossip peer but itself until it is restarted, as seen after a virtual machine resumed. */
+        /**
+         * The daemon lists every gossip peer but itself until it is restarted, as seen after a virtual machine resumed.
+         */
         SELF_DROPPED,
         /** A firewall on the host drops all traffic on the gossip port. */
         GOSSIP_PORT_BLOCKED,
-        /** The node fails its services' constraints, as when a label is removed and added again, so Swarm evicts their tasks. */
+        /**
+         * The node fails its services' constraints, as when a label is removed and added again, so Swarm evicts their
+         * tasks.
+         */
         EVICTION,
         /** An operator changes the image of the global services. Swarm's rolling update skips paused nodes. */
         GLOBAL_UPDATE,

@@ -50,7 +50,10 @@ public record Scenario(
         GOOD_CHANNEL,
         /** TCP connections remain stalled for a while after a network fault has ended. */
         STALLS,
-        /** Each host has two standalone containers: one runs on an overlay network, and one with {@code restart=always} is stopped. */
+        /**
+         * Each host has two standalone containers: one runs on an overlay network, and one with {@code restart=always}
+         * is stopped.
+         */
         STANDALONE,
         /** The agents are configured with {@code rejoin = off}. */
         NO_REJOIN,
@@ -73,7 +76,9 @@ public record Scenario(
     record Service(int hosts, Kind kind) {
         enum Kind {
             STATELESS,
-            /** The restart policy is {@code on-failure}, and a stopped task exits with 0, so Swarm does not replace it. */
+            /**
+             * The restart policy is {@code on-failure}, and a stopped task exits with 0, so Swarm does not replace it.
+             */
             ON_FAILURE,
             /** The service has a local volume but no placement constraint. */
             VOLUME,

@@ -47,8 +47,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the production {@link Reconciler} on a {@link SimulatedHost}. This class also implements the reconciler's network
- * probes and its channel to the other agents on top of the simulated networks.
+ * Runs the production {@link Reconciler} on a {@link SimulatedHost}. This class also implements the reconciler's
+ * network probes and its channel to the other agents on top of the simulated networks.
  *
  * <p>An instance lives as long as its {@link AgentProcess}. Agents exchange messages by calling each other's methods,
  * which needs no locks because the simulation runs one thread at a time.
