@@ -37,9 +37,9 @@ public final class SwarmHealer implements AutoCloseable {
     private final Reconciler reconciler;
 
     /**
-     * Creates the healer and starts its loop.
+     * Creates the reconciler and starts its loop.
      *
-     * @param environmentFactory creates the loop's external dependencies, given this healer's thread pool
+     * @param environmentFactory creates the loop's external dependencies, given the thread pool of this instance
      */
     public SwarmHealer(
             SwarmConfig config, Function<Threads, HealEnvironment> environmentFactory, HealListener listener) {
@@ -52,7 +52,7 @@ public final class SwarmHealer implements AutoCloseable {
         return reconciler;
     }
 
-    /** Forwards Docker's events to the reconciler until this healer is closed. */
+    /** Forwards Docker's events to the reconciler until this instance is closed. */
     public void subscribeTo(DockerEventSource events) {
         threads.execute(() -> events.follow(type -> reconciler.submit(
                 new Observation.DockerEvent(type, HealClock.system().timestamp()))));
