@@ -71,9 +71,9 @@ final class OverlayNetworks {
     }
 
     /**
-     * Returns the addresses of a network's peers. If a daemon drops itself from the gossip before it joins a network, it
-     * still lists itself there, but with an empty address or "unknown" ({@code NetworkDB.Peers} in Moby). Such an entry
-     * must not be mistaken for a member.
+     * Returns the addresses of a network's peers. If a daemon drops itself from the gossip before it joins a network,
+     * it still lists itself there, but with an empty address or "unknown" ({@code NetworkDB.Peers} in Moby). Such an
+     * entry must not be mistaken for a member.
      */
     static List<String> findPeerAddresses(JsonNode network) {
         return network.path("Peers").findValuesAsText("IP").stream()
