@@ -24,9 +24,9 @@ public final class AgentCluster {
     /**
      * Sets a host up, starts its agent, and waits until all agents reach each other. Each host gets a lower priority than the one before.
      *
-     * @param keys what a user would append to the written file
+     * @param extraConfig what a user would append to the written file
      */
-    public AgentProcess add(Host host, String keys) {
+    public AgentProcess add(Host host, String extraConfig) {
         if (agents.isEmpty()) {
             setUp(host, init.toArray(String[]::new));
         } else {
@@ -43,7 +43,7 @@ public final class AgentCluster {
                     "--token-file",
                     host.writeSecret("token", token).toString());
         }
-        AgentProcess agent = AgentProcess.startAsSetUp(host, keys);
+        AgentProcess agent = AgentProcess.startWithGeneratedConfig(host, extraConfig);
         agents.add(agent);
         agents.forEach(each -> Await.until(
                 each.host() + " to reach the other agents",
@@ -53,11 +53,11 @@ public final class AgentCluster {
     }
 
     /** The same on the host of an engine, whose socket is not at the usual place, and which has no systemd. */
-    public AgentProcess add(Dockerd engine, String keys) {
+    public AgentProcess add(Dockerd engine, String extraConfig) {
         return add(
                 engine.host(),
                 "holdfast.swarm.docker-host = \"" + engine.url() + "\"\nholdfast.swarm." + engine.restartSetting()
-                        + "\n" + keys);
+                        + "\n" + extraConfig);
     }
 
     /** The faster way of automation: lines for a configuration that give each host the same token. */
@@ -66,14 +66,14 @@ public final class AgentCluster {
                 .formatted(host.writeSecret("peers", "a secret of more than thirty-two bytes\n"));
     }
 
-    private static void setUp(Host host, String... words) {
+    private static void setUp(Host host, String... arguments) {
         List<String> command = new ArrayList<>(List.of(AgentProcess.executable().toString()));
-        command.addAll(List.of(words));
+        command.addAll(List.of(arguments));
         command.addAll(List.of("--node", host.name(), "--output", file(host)));
         host.exec(command.toArray(String[]::new));
     }
 
     private static String file(Host host) {
-        return host.folder().resolve("holdfast.conf").toString();
+        return host.directory().resolve("holdfast.conf").toString();
     }
 }

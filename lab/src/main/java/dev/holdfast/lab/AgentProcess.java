@@ -21,15 +21,15 @@ public final class AgentProcess implements AutoCloseable {
 
     private final Host host;
     private final Path configFile;
-    private final Path runFolder;
-    private final Path stateFolder;
+    private final Path runDirectory;
+    private final Path stateDirectory;
     private final String configOption;
-    private final Surroundings surroundings;
+    private final LaunchOptions options;
     private LabProcess process;
     private int starts;
 
     /** What init or join has written. */
-    private String written = "";
+    private String generatedConfig = "";
 
     /**
      * What the agent's process finds around it other than usual.
@@ -37,17 +37,17 @@ public final class AgentProcess implements AutoCloseable {
      * @param wrapper a command line that its own is appended to, and which must become the agent (exec)
      * @param environment entries {@code NAME=value}
      */
-    public record Surroundings(List<String> wrapper, List<String> environment) {
-        static final Surroundings USUAL = new Surroundings(List.of(), List.of());
+    public record LaunchOptions(List<String> wrapper, List<String> environment) {
+        static final LaunchOptions DEFAULT = new LaunchOptions(List.of(), List.of());
     }
 
-    private AgentProcess(Host host, String configOption, Path configFile, Surroundings surroundings) {
+    private AgentProcess(Host host, String configOption, Path configFile, LaunchOptions options) {
         this.host = host;
         this.configOption = configOption;
         this.configFile = configFile;
-        this.surroundings = surroundings;
-        this.runFolder = host.folder().resolve("run");
-        this.stateFolder = host.folder().resolve("state");
+        this.options = options;
+        this.runDirectory = host.directory().resolve("run");
+        this.stateDirectory = host.directory().resolve("state");
         this.process = launch();
     }
 
@@ -57,50 +57,50 @@ public final class AgentProcess implements AutoCloseable {
      * @param config the text of holdfast.conf
      */
     public static AgentProcess start(Host host, String config) {
-        return start(host, config, Surroundings.USUAL);
+        return start(host, config, LaunchOptions.DEFAULT);
     }
 
     /** The same in other surroundings. */
-    public static AgentProcess start(Host host, String config, Surroundings surroundings) {
-        AgentProcess agent = new AgentProcess(host, "-c", host.write("holdfast.conf", config), surroundings);
+    public static AgentProcess start(Host host, String config, LaunchOptions options) {
+        AgentProcess agent = new AgentProcess(host, "-c", host.write("holdfast.conf", config), options);
         agent.awaitUp();
         return agent;
     }
 
     /** Starts it with what init or join has written, and these keys. A {@link #reload} replaces only the keys. */
-    static AgentProcess startAsSetUp(Host host, String keys) {
-        String written = host.read("holdfast.conf");
-        AgentProcess agent = start(host, written + keys);
-        agent.written = written;
+    static AgentProcess startWithGeneratedConfig(Host host, String extraConfig) {
+        String generatedConfig = host.read("holdfast.conf");
+        AgentProcess agent = start(host, generatedConfig + extraConfig);
+        agent.generatedConfig = generatedConfig;
         return agent;
     }
 
     /** The same without waiting, for configurations that it must refuse. */
     public static AgentProcess launch(Host host, String config) {
-        return new AgentProcess(host, "-c", host.write("holdfast.conf", config), Surroundings.USUAL);
+        return new AgentProcess(host, "-c", host.write("holdfast.conf", config), LaunchOptions.DEFAULT);
     }
 
     /** Starts the agent with a keepalived.conf and waits until it serves its status. */
     public static AgentProcess startWithKeepalivedConf(Host host, String config) {
         AgentProcess agent =
-                new AgentProcess(host, "--keepalived-conf", host.write("keepalived.conf", config), Surroundings.USUAL);
+                new AgentProcess(host, "--keepalived-conf", host.write("keepalived.conf", config), LaunchOptions.DEFAULT);
         agent.awaitUp();
         return agent;
     }
 
     private LabProcess launch() {
         starts++;
-        List<String> command = new ArrayList<>(surroundings.wrapper());
+        List<String> command = new ArrayList<>(options.wrapper());
         command.addAll(List.of(
                 executable().toString(),
                 "run",
                 configOption,
                 configFile.toString(),
                 "--run-dir",
-                runFolder.toString(),
+                runDirectory.toString(),
                 "--state-dir",
-                stateFolder.toString()));
-        return host.start(starts == 1 ? "holdfast" : "holdfast" + starts, command, surroundings.environment());
+                stateDirectory.toString()));
+        return host.start(starts == 1 ? "holdfast" : "holdfast" + starts, command, options.environment());
     }
 
     /**
@@ -170,7 +170,7 @@ public final class AgentProcess implements AutoCloseable {
     /** Replaces its configuration, has it reload (SIGHUP), and waits until it has taken or refused the new one. */
     public void reload(String config) {
         int printed = process.lines().size();
-        host.write(configFile.getFileName().toString(), written + config);
+        host.write(configFile.getFileName().toString(), generatedConfig + config);
         process.signal("HUP");
         Await.until(
                 "the agent of " + host + " to reload",
@@ -200,16 +200,16 @@ public final class AgentProcess implements AutoCloseable {
     Command.Output tryCommand(Duration limit, String... arguments) {
         List<String> command = new ArrayList<>(List.of(executable().toString()));
         command.addAll(List.of(arguments));
-        command.addAll(List.of("--run-dir", runFolder.toString()));
+        command.addAll(List.of("--run-dir", runDirectory.toString()));
         return host.run(limit, command.toArray(String[]::new));
     }
 
-    private Http.Answer get(String path) {
+    private Http.Response get(String path) {
         return host.call(() -> {
             try {
                 return Http.getLocal(HTTP_PORT, path);
             } catch (java.io.IOException e) {
-                return new Http.Answer(0, "");
+                return new Http.Response(0, "");
             }
         });
     }
@@ -265,8 +265,8 @@ public final class AgentProcess implements AutoCloseable {
     }
 
     /** Where the agent's own files lie: {@code run} and {@code state} in the host's folder. */
-    public static List<Path> folders(Host host) {
-        return List.of(host.folder().resolve("run"), host.folder().resolve("state"));
+    public static List<Path> directories(Host host) {
+        return List.of(host.directory().resolve("run"), host.directory().resolve("state"));
     }
 
     /**

@@ -16,18 +16,18 @@ public final class AlertReceiver {
     public static final String URL = "http://" + Lab.GATEWAY + ":" + PORT + "/";
 
     /** The line with which an agent sends its messages here. */
-    public static final String KEYS = "holdfast.alerts.url = \"" + URL + "\"\n";
+    public static final String CONFIG = "holdfast.alerts.url = \"" + URL + "\"\n";
 
     /**
      * A notification as the user's phone shows it.
      *
-     * @param urgent whether it is a critical alert
+     * @param critical whether it is a critical alert
      * @param firing the keys of the problems that it announces, such as {@code host-unreachable/h1}
      * @param resolved the keys of the problems that it resolves
      */
-    public record Message(String title, boolean urgent, String text, List<String> firing, List<String> resolved) {
-        public Message(String title, boolean urgent, String text) {
-            this(title, urgent, text, List.of(), List.of());
+    public record Message(String title, boolean critical, String text, List<String> firing, List<String> resolved) {
+        public Message(String title, boolean critical, String text) {
+            this(title, critical, text, List.of(), List.of());
         }
     }
 

@@ -19,7 +19,7 @@ public final class Await {
     private static final long QUICK_POLL_NANOS = Duration.ofMillis(10).toNanos();
     private static final long LONGEST_POLL_NANOS = Duration.ofMillis(750).toNanos();
     private static final long LONGEST_WATCH_NANOS = Duration.ofMillis(250).toNanos();
-    private static final long PATIENT_POLL_NANOS = Duration.ofMillis(50).toNanos();
+    private static final long SLOW_POLL_NANOS = Duration.ofMillis(50).toNanos();
 
     private Await() {}
 
@@ -42,7 +42,7 @@ public final class Await {
     public static <T> T value(String what, Duration limit, Supplier<@Nullable T> supplier) {
         long start = System.nanoTime();
         while (true) {
-            long asked = System.nanoTime();
+            long pollStart = System.nanoTime();
             T value = supplier.get();
             if (value != null) {
                 return value;
@@ -54,7 +54,7 @@ public final class Await {
             if (Thread.currentThread().isInterrupted()) {
                 throw new LabException("interrupted while waiting for " + what);
             }
-            pause(waited < FIRST_SECOND_NANOS ? QUICK_POLL_NANOS : PATIENT_POLL_NANOS, asked);
+            pause(waited < FIRST_SECOND_NANOS ? QUICK_POLL_NANOS : SLOW_POLL_NANOS, pollStart);
         }
     }
 
@@ -84,17 +84,17 @@ public final class Await {
     public static void holdsFor(String what, Duration time, BooleanSupplier condition) {
         long deadline = System.nanoTime() + time.toNanos();
         while (System.nanoTime() - deadline < 0) {
-            long asked = System.nanoTime();
+            long pollStart = System.nanoTime();
             if (!condition.getAsBoolean()) {
                 throw new LabException("no longer true: " + what);
             }
             // More often than a wait: what is not seen here is missed.
-            LockSupport.parkNanos(Math.clamp(3 * (System.nanoTime() - asked), PATIENT_POLL_NANOS, LONGEST_WATCH_NANOS));
+            LockSupport.parkNanos(Math.clamp(3 * (System.nanoTime() - pollStart), SLOW_POLL_NANOS, LONGEST_WATCH_NANOS));
         }
     }
 
     /** A look that starts processes gets a longer pause, so that polling does not take the processors from the hosts. */
-    private static void pause(long leastNanos, long askedNanos) {
-        LockSupport.parkNanos(Math.clamp(5 * (System.nanoTime() - askedNanos), leastNanos, LONGEST_POLL_NANOS));
+    private static void pause(long minNanos, long pollStartNanos) {
+        LockSupport.parkNanos(Math.clamp(5 * (System.nanoTime() - pollStartNanos), minNanos, LONGEST_POLL_NANOS));
     }
 }

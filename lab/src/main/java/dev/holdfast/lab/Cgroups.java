@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /** Removes control groups that killed engines leave behind, of version 1 (one tree a controller) and 2 (one tree). */
 final class Cgroups {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
-    private static final Duration EMPTY_AT_MOST = Duration.ofSeconds(5);
+    private static final Duration REMOVAL_LIMIT = Duration.ofSeconds(5);
 
     private Cgroups() {}
 
@@ -20,7 +20,7 @@ final class Cgroups {
         if (!Files.isDirectory(ROOT)) {
             return;
         }
-        for (Path parent : trees()) {
+        for (Path parent : hierarchies()) {
             Path group = parent.resolve(name);
             if (Files.isDirectory(group)) {
                 removeTree(group);
@@ -30,10 +30,10 @@ final class Cgroups {
 
     /** What is frozen can't be killed, in version 1. */
     static void thaw(String name) {
-        for (Path parent : trees()) {
+        for (Path parent : hierarchies()) {
             try (Stream<Path> tree = Files.find(parent.resolve(name), 4, (path, _) -> path.endsWith("freezer.state"))) {
-                for (Path lever : tree.toList()) {
-                    Files.writeString(lever, "THAWED");
+                for (Path stateFile : tree.toList()) {
+                    Files.writeString(stateFile, "THAWED");
                 }
             } catch (IOException | UncheckedIOException e) {
                 // No such group, or one that goes just now.
@@ -41,7 +41,7 @@ final class Cgroups {
         }
     }
 
-    private static List<Path> trees() {
+    private static List<Path> hierarchies() {
         try (Stream<Path> below = Files.list(ROOT)) {
             return Stream.concat(Stream.of(ROOT), below.filter(Files::isDirectory))
                     .toList();
@@ -53,7 +53,7 @@ final class Cgroups {
     /** A process that was killed keeps its group for a moment, until the kernel has done with it. */
     private static void removeTree(Path group) {
         try {
-            Await.until("control group " + group + " to be empty", EMPTY_AT_MOST, () -> isRemoved(group));
+            Await.until("control group " + group + " to be empty", REMOVAL_LIMIT, () -> isRemoved(group));
         } catch (LabException e) {
             // What is left costs nothing, and the other things are to be removed, too.
             System.err.println("lab: " + e.getMessage());
@@ -62,10 +62,10 @@ final class Cgroups {
 
     private static boolean isRemoved(Path group) {
         try (Stream<Path> tree = Files.walk(group)) {
-            for (Path folder : tree.filter(Files::isDirectory)
+            for (Path directory : tree.filter(Files::isDirectory)
                     .sorted(Comparator.reverseOrder())
                     .toList()) {
-                Files.deleteIfExists(folder);
+                Files.deleteIfExists(directory);
             }
             return true;
         } catch (IOException | UncheckedIOException e) {

@@ -41,8 +41,8 @@ final class Command {
     }
 
     /** Prepares a process that knows nothing of the caller's Docker: not its host, contexts, proxies or logins. */
-    static ProcessBuilder builder(List<String> command, Path folder) {
-        ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
+    static ProcessBuilder builder(List<String> command, Path directory) {
+        ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
         builder.environment().keySet().removeIf(name -> name.startsWith("DOCKER_") || name.startsWith("COMPOSE_"));
         builder.environment()
                 .put(
@@ -60,8 +60,8 @@ final class Command {
         return run(limit, command, Path.of("/"));
     }
 
-    static Output run(Duration limit, List<String> command, Path folder) {
-        ProcessBuilder builder = builder(command, folder);
+    static Output run(Duration limit, List<String> command, Path directory) {
+        ProcessBuilder builder = builder(command, directory);
         try {
             Process process = builder.start();
             process.getOutputStream().close();

@@ -31,7 +31,7 @@ final class Debian implements AutoCloseable {
     }
 
     /** Boots it on the engine's host, with the docker command and the engine's socket where they usually are. */
-    static Debian bootBeside(Dockerd engine, Lab lab, Path root) {
+    static Debian bootWithDocker(Dockerd engine, Lab lab, Path root) {
         Path socket = Path.of(URI.create(engine.url()).getPath());
         // The whole folder: an engine that restarts makes a new socket.
         return boot(engine.host(), lab, root, """
@@ -44,11 +44,11 @@ final class Debian implements AutoCloseable {
     }
 
     private static Debian boot(Host host, Lab lab, Path root, String mounts) {
-        Path folder = host.folder().resolve("debian");
+        Path directory = host.directory().resolve("debian");
         Path group = unifiedGroups().resolve(lab.cgroup()).resolve(host.name());
         try {
             for (String part : List.of("upper", "work", "root")) {
-                Files.createDirectories(folder.resolve(part));
+                Files.createDirectories(directory.resolve(part));
             }
             Files.createDirectories(group);
         } catch (IOException e) {
@@ -83,7 +83,7 @@ final class Debian implements AutoCloseable {
                 mount --make-rshared /
                 exec env -i container=lab PATH=/usr/sbin:/usr/bin /usr/lib/systemd/systemd --system \
                   --log-target=console --show-status=no
-                """.formatted(folder, root, host.name(), mounts);
+                """.formatted(directory, root, host.name(), mounts);
         LabProcess process = host.start(
                 "debian",
                 "sh",
@@ -124,18 +124,18 @@ final class Debian implements AutoCloseable {
 
     /** Writes one of its files, outside /run and /tmp, which are its own. */
     void write(String path, String text) {
-        Command.Output written = in(
+        Command.Output written = runWithEnvironment(
                 Map.of("text", text), "sh", "-c", "mkdir -p \"${1%/*}\" && printf %s \"$text\" > \"$1\"", "sh", path);
         written.orThrow();
     }
 
     /** Runs a command in it to its end. */
     Command.Output run(String... command) {
-        return in(Map.of(), command);
+        return runWithEnvironment(Map.of(), command);
     }
 
-    private Command.Output in(Map<String, String> environment, String... command) {
-        if (firstProcess().isEmpty()) {
+    private Command.Output runWithEnvironment(Map<String, String> environment, String... command) {
+        if (initPid().isEmpty()) {
             return new Command.Output(List.of(command), -1, "", "not booted yet");
         }
         List<String> full = new ArrayList<>(enter());
@@ -149,7 +149,7 @@ final class Debian implements AutoCloseable {
         return List.of(
                 "nsenter",
                 "--target",
-                firstProcess(),
+                initPid(),
                 "--mount",
                 "--pid",
                 "--net",
@@ -165,7 +165,7 @@ final class Debian implements AutoCloseable {
                 "DEBIAN_FRONTEND=noninteractive");
     }
 
-    private String firstProcess() {
+    private String initPid() {
         String pid = Long.toString(process.pid());
         try {
             return Files.readString(Path.of("/proc", pid, "task", pid, "children"))

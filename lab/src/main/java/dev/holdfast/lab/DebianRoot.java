@@ -20,10 +20,10 @@ final class DebianRoot {
      * Its folder; making it takes a minute or two and the distribution's packages.
      *
      * @param release Debian's name for it
-     * @param more packages that it has too
+     * @param extraPackages packages that it has too
      */
-    static synchronized Path of(String release, String... more) {
-        String extra = Stream.of(more).map(name -> "," + name).collect(Collectors.joining());
+    static synchronized Path of(String release, String... extraPackages) {
+        String extra = Stream.of(extraPackages).map(name -> "," + name).collect(Collectors.joining());
         Path root =
                 Path.of("target", "debian", release + extra.replace(',', '-')).toAbsolutePath();
         if (Files.isDirectory(root)) {
@@ -31,7 +31,7 @@ final class DebianRoot {
         }
         try {
             Files.createDirectories(root.getParent());
-            Path draft = Files.createTempDirectory(root.getParent(), release);
+            Path staging = Files.createTempDirectory(root.getParent(), release);
             // In a mount namespace of its own: debootstrap may leave file systems mounted behind.
             Command.run(
                             LIMIT,
@@ -42,12 +42,12 @@ final class DebianRoot {
                                     "--variant=minbase",
                                     "--include=" + PACKAGES + extra,
                                     release,
-                                    draft.toString()))
+                                    staging.toString()))
                     .orThrow();
             // Each boot is a host of its own.
-            Files.writeString(draft.resolve("etc/machine-id"), "");
-            Command.run("chmod", "755", draft.toString()).orThrow();
-            return Files.move(draft, root, StandardCopyOption.ATOMIC_MOVE);
+            Files.writeString(staging.resolve("etc/machine-id"), "");
+            Command.run("chmod", "755", staging.toString()).orThrow();
+            return Files.move(staging, root, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new LabException("cannot make a Debian " + release, e);
         }

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 public final class Dockerd extends Engine implements AutoCloseable {
     private static final Pattern FORCE = Pattern.compile("ForceNewCluster\\\\*\":true");
     private static final Pattern REQUEST = Pattern.compile("msg=\"(Calling [A-Z]+ /|handling [A-Z]+ request)");
-    private static final Pattern CHANGING_CALL = Pattern.compile(
+    private static final Pattern MUTATING_CALL = Pattern.compile(
             "(?:Calling (?<method>POST|PUT|DELETE|PATCH) (?<path>[^\\s\"]+)"
                     // Since engine 28.
                     + "|msg=\"handling (?<method28>POST|PUT|DELETE|PATCH) request\".* request-url=\"?(?<path28>[^\\s\"]+))");
@@ -42,7 +42,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
             .map(path -> Path.of(path).toAbsolutePath());
 
     /** Hides the sockets, settings, plug-ins and keys of this machine's own Docker. */
-    private static final String OWN_FOLDERS =
+    private static final String PRIVATE_MOUNTS =
             "mount -t tmpfs tmpfs /run && { [ ! -d /etc/docker ] || mount -t tmpfs tmpfs /etc/docker; }";
 
     private static final String RESTART_SCRIPT = "restart.sh";
@@ -90,13 +90,13 @@ public final class Dockerd extends Engine implements AutoCloseable {
                     tail -n 10 %6$s | grep -q 'timeout waiting for containerd' || exit $status
                 done
                 """.formatted(
-                        folder,
+                        directory,
                         lab.cgroup(),
-                        ROOT.map(this::mountsAround).orElse(OWN_FOLDERS),
+                        ROOT.map(this::pivotRootScript).orElse(PRIVATE_MOUNTS),
                         host.name(),
                         PROGRAM.map(path -> "PATH='%s':$PATH '%s'".formatted(path.getParent(), path))
                                 .orElse("dockerd"),
-                        host.folder().resolve(name + ".log"));
+                        host.directory().resolve(name + ".log"));
         runs.add(host.start(
                 name,
                 "unshare",
@@ -116,12 +116,12 @@ public final class Dockerd extends Engine implements AutoCloseable {
      * What an engine finds in the root of another distribution: the kernel's own file systems, and the folder of its host. The
      * root becomes that of the mount namespace, since what a container does not pivot away from nobody can enter it later.
      */
-    private String mountsAround(Path root) {
+    private String pivotRootScript(Path root) {
         return """
                 mount --bind %1$s %1$s && for kernel in proc sys dev; do mount --rbind /$kernel %1$s/$kernel; done &&
                 mount -t tmpfs tmpfs %1$s/run && mount -t tmpfs tmpfs %1$s/tmp &&
                 mkdir -p %1$s%2$s && mount --bind %2$s %1$s%2$s &&
-                cd %1$s && pivot_root . mnt && cd / && umount -l /mnt/proc /mnt/sys /mnt/dev""".formatted(root, host.folder());
+                cd %1$s && pivot_root . mnt && cd / && umount -l /mnt/proc /mnt/sys /mnt/dev""".formatted(root, host.directory());
     }
 
     /** Waits until the engine answers and has the test image. */
@@ -161,7 +161,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
 
     /** A line for an agent's section {@code swarm} with which it can restart this engine, as {@code systemctl restart docker} does. */
     public String restartSetting() {
-        return "heal.restart-docker = [\"/bin/sh\", \"%s\"]".formatted(folder.resolve(RESTART_SCRIPT));
+        return "heal.restart-docker = [\"/bin/sh\", \"%s\"]".formatted(directory.resolve(RESTART_SCRIPT));
     }
 
     /** The engine's process id counts only in its own namespace, and changes with each restart. */
@@ -169,17 +169,17 @@ public final class Dockerd extends Engine implements AutoCloseable {
         String script = """
                 cd %s && touch restart && date +%%s >>restarts && nsenter --pid=/proc/%d/ns/pid_for_children \
                   sh -c 'read -r engine <pid; kill $engine && while kill -0 $engine 2>/dev/null; do sleep 0.2; done'
-                """.formatted(folder, process().pid());
+                """.formatted(directory, process().pid());
         try {
-            Files.writeString(folder.resolve(RESTART_SCRIPT), script);
+            Files.writeString(directory.resolve(RESTART_SCRIPT), script);
         } catch (IOException e) {
-            throw new LabException("cannot write to " + folder, e);
+            throw new LabException("cannot write to " + directory, e);
         }
     }
 
     /** The network namespace of its ingress load balancer, as a file. */
     public Path ingressNamespace() {
-        return Path.of("/proc/" + pid() + "/root" + folder + "/exec/netns/ingress_sbox");
+        return Path.of("/proc/" + pid() + "/root" + directory + "/exec/netns/ingress_sbox");
     }
 
     /** Shuts the engine down in order, as {@code systemctl stop docker} does. */
@@ -200,7 +200,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
     public void signalWithContainers(String signal) {
         List<String> command = new ArrayList<>(List.of("kill", "-s", signal, "--"));
         // The namespace's first process is left out, because unshare would stop along with it.
-        firstProcess().flatMap(ProcessHandle::descendants).forEach(each -> command.add(Long.toString(each.pid())));
+        initProcess().flatMap(ProcessHandle::descendants).forEach(each -> command.add(Long.toString(each.pid())));
         // It fails if one of them has just ended.
         Command.run(Await.LIMIT, command);
     }
@@ -234,7 +234,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
         return Await.value(
                 "the daemon of " + host,
                 Await.LIMIT,
-                () -> firstProcess()
+                () -> initProcess()
                         .flatMap(ProcessHandle::children)
                         .filter(child -> child.info().commandLine().orElse("").contains("--data-root"))
                         .map(ProcessHandle::pid)
@@ -242,7 +242,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
                         .orElse(null));
     }
 
-    private Stream<ProcessHandle> firstProcess() {
+    private Stream<ProcessHandle> initProcess() {
         return ProcessHandle.of(process().pid()).stream().flatMap(ProcessHandle::children);
     }
 
@@ -252,7 +252,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
 
     /** Where it keeps what it has. */
     public Path data() {
-        return folder.resolve("data");
+        return directory.resolve("data");
     }
 
     @Override
@@ -269,11 +269,11 @@ public final class Dockerd extends Engine implements AutoCloseable {
      * Every call that could have changed something, as {@code METHOD /path}, in the order of the engine's log. Running a program in a container is
      * none: agents look names up that way.
      */
-    public List<String> changingCalls() {
+    public List<String> mutatingCalls() {
         List<String> calls = new ArrayList<>();
         for (LabProcess run : runs) {
             for (LabProcess.Line line : run.lines()) {
-                var call = CHANGING_CALL.matcher(line.text());
+                var call = MUTATING_CALL.matcher(line.text());
                 if (call.find()) {
                     calls.add(
                             call.group("method") != null
@@ -298,9 +298,9 @@ public final class Dockerd extends Engine implements AutoCloseable {
     public void awaitForceCall(Duration limit) {
         AtomicInteger read = new AtomicInteger();
         Await.until("a force on " + host, limit, () -> {
-            List<LabProcess.Line> news = process().linesFrom(read.get());
-            read.addAndGet(news.size());
-            return news.stream().anyMatch(line -> FORCE.matcher(line.text()).find());
+            List<LabProcess.Line> newLines = process().linesFrom(read.get());
+            read.addAndGet(newLines.size());
+            return newLines.stream().anyMatch(line -> FORCE.matcher(line.text()).find());
         });
     }
 
@@ -310,7 +310,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
                 .flatMap(run -> run.lines().stream())
                 .filter(line -> FORCE.matcher(line.text()).find()
                         || (line.text().contains("/swarm/leave")
-                                && CHANGING_CALL.matcher(line.text()).find()))
+                                && MUTATING_CALL.matcher(line.text()).find()))
                 .map(LabProcess.Line::at);
         Stream<Instant> restarts =
                 host.read("engine/restarts").lines().map(line -> Instant.ofEpochSecond(Long.parseLong(line)));

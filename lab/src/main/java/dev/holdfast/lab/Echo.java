@@ -17,10 +17,10 @@ final class Echo implements AutoCloseable {
 
     Echo(Host host) {
         socket = host.call(() -> new DatagramSocket(new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), PORT)));
-        Thread.ofPlatform().daemon().name("lab-echo-" + host).start(this::answer);
+        Thread.ofPlatform().daemon().name("lab-echo-" + host).start(this::serve);
     }
 
-    private void answer() {
+    private void serve() {
         byte[] buffer = new byte[64];
         while (!socket.isClosed()) {
             DatagramPacket packet = new DatagramPacket(buffer, buffer.length);

@@ -16,17 +16,17 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     final Host host;
-    final Path folder;
+    final Path directory;
     final Path socket;
 
     Engine(Host host) {
         this.host = host;
-        this.folder = host.folder().resolve("engine");
-        this.socket = folder.resolve("docker.sock");
+        this.directory = host.directory().resolve("engine");
+        this.socket = directory.resolve("docker.sock");
         try {
-            Files.createDirectories(folder);
+            Files.createDirectories(directory);
         } catch (IOException e) {
-            throw new LabException("cannot make " + folder, e);
+            throw new LabException("cannot make " + directory, e);
         }
     }
 
@@ -71,8 +71,8 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
     public JsonNode get(String path) {
         try {
             // Less than the 20 s that an engine thinks during an election: who polls wants the news, not that answer.
-            Http.Answer answer = Http.get(socket, path, 3_000);
-            return answer.status() == 200 ? JSON.readTree(answer.body()) : MissingNode.getInstance();
+            Http.Response response = Http.get(socket, path, 3_000);
+            return response.status() == 200 ? JSON.readTree(response.body()) : MissingNode.getInstance();
         } catch (JsonProcessingException e) {
             throw new LabException("not JSON from " + path + " of the engine of " + host, e);
         } catch (IOException e) {
@@ -89,7 +89,7 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
     }
 
     synchronized void importImage() {
-        Path root = folder.resolve("root");
+        Path root = directory.resolve("root");
         try {
             if (!Files.exists(root)) {
                 Files.createDirectories(root.resolve("bin"));

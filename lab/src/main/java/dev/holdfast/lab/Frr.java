@@ -38,7 +38,7 @@ public final class Frr implements AutoCloseable {
 
     private final Host host;
     private final VirtualRouter router;
-    private final Path folder;
+    private final Path directory;
     private final LabProcess zebra;
     private final LabProcess vrrpd;
 
@@ -66,7 +66,7 @@ public final class Frr implements AutoCloseable {
             return String.format(Locale.ROOT, "00:00:5e:00:%02x:%02x", isIpv6() ? 2 : 1, id);
         }
 
-        private String card() {
+        private String macvlan() {
             return "vrrp" + id;
         }
 
@@ -87,10 +87,10 @@ public final class Frr implements AutoCloseable {
         }
     }
 
-    private Frr(Host host, VirtualRouter router, Path folder, LabProcess zebra, LabProcess vrrpd) {
+    private Frr(Host host, VirtualRouter router, Path directory, LabProcess zebra, LabProcess vrrpd) {
         this.host = host;
         this.router = router;
-        this.folder = folder;
+        this.directory = directory;
         this.zebra = zebra;
         this.vrrpd = vrrpd;
     }
@@ -99,21 +99,21 @@ public final class Frr implements AutoCloseable {
      * Makes the network card it needs, as new, starts it and waits until it is Backup or Master.
      */
     public static Frr start(Host host, VirtualRouter router) {
-        makeCard(host, router);
+        createMacvlan(host, router);
         String run = "frr" + System.nanoTime();
-        Path folder = host.folder().resolve(run);
+        Path directory = host.directory().resolve(run);
         try {
-            Files.createDirectory(folder);
+            Files.createDirectory(directory);
         } catch (IOException e) {
-            throw new LabException("cannot make " + folder, e);
+            throw new LabException("cannot make " + directory, e);
         }
         host.write(run + "/zebra.conf", "log stdout debugging\n");
         host.write(run + "/vrrpd.conf", router.config(host.interfaceName()));
 
-        LabProcess zebra = launch(host, run, folder, "zebra");
+        LabProcess zebra = launch(host, run, directory, "zebra");
         // A vrrpd that finds no zebra tries again after ten seconds only.
-        Await.until("zebra of " + host, Await.LIMIT, () -> Files.exists(folder.resolve("zserv.api")));
-        Frr frr = new Frr(host, router, folder, zebra, launch(host, run, folder, "vrrpd"));
+        Await.until("zebra of " + host, Await.LIMIT, () -> Files.exists(directory.resolve("zserv.api")));
+        Frr frr = new Frr(host, router, directory, zebra, launch(host, run, directory, "vrrpd"));
         Await.until(
                 "FRR of " + host + " to be Backup or Master",
                 Await.LIMIT,
@@ -121,7 +121,7 @@ public final class Frr implements AutoCloseable {
         return frr;
     }
 
-    private static LabProcess launch(Host host, String run, Path folder, String program) {
+    private static LabProcess launch(Host host, String run, Path directory, String program) {
         return host.start(
                 run + "-" + program,
                 "unshare",
@@ -129,39 +129,39 @@ public final class Frr implements AutoCloseable {
                 "sh",
                 "-c",
                 AS_ROOT,
-                folder.toString(),
+                directory.toString(),
                 program,
-                "--config_file=" + folder.resolve(program + ".conf"),
-                "--pid_file=" + folder.resolve(program + ".pid"),
-                "--vty_socket=" + folder,
-                "--socket=" + folder.resolve("zserv.api"),
+                "--config_file=" + directory.resolve(program + ".conf"),
+                "--pid_file=" + directory.resolve(program + ".pid"),
+                "--vty_socket=" + directory,
+                "--socket=" + directory.resolve("zserv.api"),
                 "--vty_port=0",
                 "--log=stdout");
     }
 
     /** The card that FRR looks for by its MAC, and that bears the virtual addresses. */
-    private static void makeCard(Host host, VirtualRouter router) {
-        String card = router.card();
+    private static void createMacvlan(Host host, VirtualRouter router) {
+        String macvlan = router.macvlan();
         // The addresses of a Backup are local ones too: without this it would answer ARP for them with its own MAC.
         host.exec("sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore");
-        host.succeeds("ip", "link", "del", card);
-        host.exec("ip", "link", "add", card, "link", host.interfaceName(), "type", "macvlan", "mode", "bridge");
-        host.exec("ip", "link", "set", card, "address", router.mac());
+        host.succeeds("ip", "link", "del", macvlan);
+        host.exec("ip", "link", "add", macvlan, "link", host.interfaceName(), "type", "macvlan", "mode", "bridge");
+        host.exec("ip", "link", "set", macvlan, "address", router.mac());
         // Over IPv6 FRR sends from this card's link-local address. Derived from the MAC, as is the default, it would be
         // the same on all routers.
-        host.exec("ip", "link", "set", card, "addrgenmode", router.isIpv6() ? "random" : "none");
+        host.exec("ip", "link", "set", macvlan, "addrgenmode", router.isIpv6() ? "random" : "none");
         for (String address : router.addresses()) {
-            List<String> add = new ArrayList<>(List.of("ip", "addr", "add", address, "dev", card));
+            List<String> add = new ArrayList<>(List.of("ip", "addr", "add", address, "dev", macvlan));
             if (router.isIpv6()) {
                 add.add("nodad");
             }
             host.exec(add.toArray(String[]::new));
         }
-        host.exec("ip", "link", "set", card, "up");
+        host.exec("ip", "link", "set", macvlan, "up");
     }
 
     /** What {@code show vrrp json} tells about the virtual router and its family; missing while it does not answer. */
-    private JsonNode shown() {
+    private JsonNode queryStatus() {
         try {
             return JSON.readTree(vty("show vrrp json")).path(0).path(router.isIpv6() ? "v6" : "v4");
         } catch (IOException e) {
@@ -171,25 +171,25 @@ public final class Frr implements AutoCloseable {
 
     /** Sends commands as vtysh does, which itself needs its PAM file installed. Returns the last answer. */
     private String vty(String... commands) throws IOException {
-        try (SocketChannel socket = SocketChannel.open(UnixDomainSocketAddress.of(folder.resolve("vrrpd.vty")))) {
+        try (SocketChannel socket = SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve("vrrpd.vty")))) {
             InputStream in = new BufferedInputStream(Channels.newInputStream(socket));
-            StringBuilder answer = new StringBuilder();
+            StringBuilder response = new StringBuilder();
             for (String command : commands) {
                 socket.write(StandardCharsets.UTF_8.encode(command + "\0"));
-                answer.setLength(0);
+                response.setLength(0);
                 for (int next = in.read(); next > 0; next = in.read()) {
-                    answer.append((char) next);
+                    response.append((char) next);
                 }
                 // An answer ends with three zeros and a status.
                 in.skipNBytes(3);
             }
-            return answer.toString();
+            return response.toString();
         }
     }
 
     /** What it says it is: {@code Initialize}, {@code Backup} or {@code Master}; empty while it does not answer. */
     public String state() {
-        return shown().path("status").asText();
+        return queryStatus().path("status").asText();
     }
 
     /** Waits until it says it is that. */
@@ -199,7 +199,7 @@ public final class Frr implements AutoCloseable {
 
     /** How many adverts it has taken since its start; those it refuses it neither counts nor logs. */
     public long advertsReceived() {
-        return shown().path("stats").path("adverRx").asLong();
+        return queryStatus().path("stats").path("adverRx").asLong();
     }
 
     /** The process that speaks VRRP: its log, its signals. */

@@ -24,17 +24,17 @@ public final class Host {
     private final String interfaceName;
     private final String address;
     private final String cidr;
-    private final Path folder;
+    private final Path directory;
     private volatile Link link;
 
-    Host(Lab lab, String name, String namespace, String interfaceName, String cidr, Path folder) {
+    Host(Lab lab, String name, String namespace, String interfaceName, String cidr, Path directory) {
         this.lab = lab;
         this.name = name;
         this.namespace = namespace;
         this.interfaceName = interfaceName;
         this.cidr = cidr;
         this.address = cidr.substring(0, cidr.indexOf('/'));
-        this.folder = folder;
+        this.directory = directory;
         this.link = attach(interfaceName, cidr);
     }
 
@@ -94,8 +94,8 @@ public final class Host {
     }
 
     /** A folder for its files; goes away with the lab. */
-    public Path folder() {
-        return folder;
+    public Path directory() {
+        return directory;
     }
 
     /** The cable of its (first) network card. */
@@ -106,7 +106,7 @@ public final class Host {
     /** Writes a file into the host's folder. */
     public Path write(String fileName, String text) {
         try {
-            return Files.writeString(folder.resolve(fileName), text);
+            return Files.writeString(directory.resolve(fileName), text);
         } catch (IOException e) {
             throw new LabException("cannot write " + fileName + " for " + name, e);
         }
@@ -114,15 +114,15 @@ public final class Host {
 
     /** Writes a script into the host's folder that anybody may run. */
     public Path writeScript(String fileName, String text) {
-        return permit(write(fileName, text), "rwxr-xr-x");
+        return setPermissions(write(fileName, text), "rwxr-xr-x");
     }
 
     /** Writes a file into the host's folder that its owner alone may read. */
     public Path writeSecret(String fileName, String text) {
-        return permit(write(fileName, text), "rw-------");
+        return setPermissions(write(fileName, text), "rw-------");
     }
 
-    private Path permit(Path file, String permissions) {
+    private Path setPermissions(Path file, String permissions) {
         try {
             return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
         } catch (IOException e) {
@@ -133,7 +133,7 @@ public final class Host {
     /** Reads a file of the host's folder; empty if it is not there. */
     public String read(String fileName) {
         try {
-            Path file = folder.resolve(fileName);
+            Path file = directory.resolve(fileName);
             return Files.exists(file) ? Files.readString(file, StandardCharsets.UTF_8) : "";
         } catch (IOException e) {
             throw new LabException("cannot read " + fileName + " of " + name, e);
@@ -152,7 +152,7 @@ public final class Host {
 
     /** The same with another time limit. */
     public String exec(Duration limit, String... command) {
-        return Command.run(limit, inside(List.of(command)), folder).orThrow().out();
+        return Command.run(limit, inside(List.of(command)), directory).orThrow().out();
     }
 
     /** Runs a command on this host and gives all that came of it, failure included. */
@@ -162,12 +162,12 @@ public final class Host {
 
     /** The same for what takes longer. */
     Command.Output run(Duration limit, String... command) {
-        return Command.run(limit, inside(List.of(command)), folder);
+        return Command.run(limit, inside(List.of(command)), directory);
     }
 
     /** Runs a command on the host to its end and tells whether it succeeded. */
     public boolean succeeds(String... command) {
-        return Command.run(Await.LIMIT, inside(List.of(command)), folder).ok();
+        return Command.run(Await.LIMIT, inside(List.of(command)), directory).ok();
     }
 
     /**
@@ -182,7 +182,7 @@ public final class Host {
     /** The same with entries {@code NAME=value} added to its environment. */
     public LabProcess start(String processName, List<String> command, List<String> environment) {
         LabProcess process = LabProcess.start(
-                name + "/" + processName, inside(command), folder, folder.resolve(processName + ".log"), environment);
+                name + "/" + processName, inside(command), directory, directory.resolve(processName + ".log"), environment);
         lab.register(process);
         return process;
     }
@@ -222,11 +222,11 @@ public final class Host {
     /** All addresses of the host now, without prefix lengths; not those of a card whose carrier a program holds back. */
     public List<String> addresses() {
         List<String> addresses = new ArrayList<>();
-        for (JsonNode card : json("addr", "show")) {
-            if (card.path("proto_down").asBoolean()) {
+        for (JsonNode device : json("addr", "show")) {
+            if (device.path("proto_down").asBoolean()) {
                 continue;
             }
-            for (JsonNode info : card.path("addr_info")) {
+            for (JsonNode info : device.path("addr_info")) {
                 addresses.add(info.path("local").asText());
             }
         }
@@ -242,7 +242,7 @@ public final class Host {
     }
 
     /** Which hardware address this host would send to for an address of its network; empty without a usable entry. */
-    public Optional<String> neighbour(String ip) {
+    public Optional<String> neighbor(String ip) {
         String mac = json("neigh", "show", ip).path(0).path("lladdr").asText("");
         return mac.isEmpty() ? Optional.empty() : Optional.of(mac);
     }

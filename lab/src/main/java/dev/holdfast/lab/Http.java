@@ -33,10 +33,10 @@ final class Http {
      * @param status 200 and so on
      * @param body everything after the headers
      */
-    record Answer(int status, String body) {}
+    record Response(int status, String body) {}
 
     /** Must run on a thread of the host that is asked. */
-    static Answer getLocal(int port, String path) throws IOException {
+    static Response getLocal(int port, String path) throws IOException {
         return get(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), path, TCP_LIMIT);
     }
 
@@ -45,7 +45,7 @@ final class Http {
      *
      * @param limit for the connection, and for each part of the answer
      */
-    static Answer get(InetSocketAddress server, String path, Duration limit) throws IOException {
+    static Response get(InetSocketAddress server, String path, Duration limit) throws IOException {
         try (Socket socket = new Socket()) {
             int millis = Math.toIntExact(limit.toMillis());
             socket.connect(server, millis);
@@ -55,14 +55,14 @@ final class Http {
         }
     }
 
-    static Answer get(Path unixSocket, String path, long limitMillis) throws IOException {
+    static Response get(Path unixSocket, String path, long limitMillis) throws IOException {
         SocketAddress address = UnixDomainSocketAddress.of(unixSocket);
         try (SocketChannel channel = SocketChannel.open(address)) {
             channel.write(ByteBuffer.wrap(request("GET", path)));
-            FutureTask<byte[]> answer =
+            FutureTask<byte[]> response =
                     new FutureTask<>(() -> Channels.newInputStream(channel).readAllBytes());
-            Thread.ofVirtual().name("lab-http").start(answer);
-            return parse(answer.get(limitMillis, TimeUnit.MILLISECONDS));
+            Thread.ofVirtual().name("lab-http").start(response);
+            return parse(response.get(limitMillis, TimeUnit.MILLISECONDS));
         } catch (ExecutionException | TimeoutException e) {
             throw new IOException("no answer to GET " + path + " within " + limitMillis + " ms", e);
         } catch (InterruptedException e) {
@@ -76,12 +76,12 @@ final class Http {
                 .getBytes(StandardCharsets.US_ASCII);
     }
 
-    private static Answer parse(byte[] bytes) throws IOException {
+    private static Response parse(byte[] bytes) throws IOException {
         String text = new String(bytes, StandardCharsets.UTF_8);
         int end = text.indexOf("\r\n\r\n");
         if (end < 0 || !text.startsWith("HTTP/1.")) {
             throw new IOException("not an HTTP answer: " + text);
         }
-        return new Answer(Integer.parseInt(text.substring(9, 12)), text.substring(end + 4));
+        return new Response(Integer.parseInt(text.substring(9, 12)), text.substring(end + 4));
     }
 }

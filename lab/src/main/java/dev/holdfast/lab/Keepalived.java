@@ -37,7 +37,7 @@ public final class Keepalived implements AutoCloseable {
     public static Keepalived launch(Host host, String config, String... options) {
         String run = "keepalived" + System.nanoTime();
         Path file = host.write(run + ".conf", config);
-        List<String> command = command(host.folder(), run);
+        List<String> command = command(host.directory(), run);
         command.add("--use-file=" + file);
         command.addAll(List.of(options));
         return new Keepalived(host.start(run, command, List.of()));
@@ -48,20 +48,20 @@ public final class Keepalived implements AutoCloseable {
      *
      * @param run what its files begin with
      */
-    public static List<String> command(Path folder, String run) {
+    public static List<String> command(Path directory, String run) {
         List<String> command = new ArrayList<>(List.of(
                 PROGRAM,
                 "--dont-fork",
                 "--log-console",
-                "--pid=" + folder.resolve(run + ".pid"),
-                "--vrrp_pid=" + folder.resolve(run + ".vrrp.pid")));
+                "--pid=" + directory.resolve(run + ".pid"),
+                "--vrrp_pid=" + directory.resolve(run + ".vrrp.pid")));
         // Only a build that can also balance load knows these.
         String help = Command.run(PROGRAM, "--help").err();
         if (help.contains("--vrrp ")) {
             command.add("--vrrp");
         }
         if (help.contains("--checkers_pid")) {
-            command.add("--checkers_pid=" + folder.resolve(run + ".checkers.pid"));
+            command.add("--checkers_pid=" + directory.resolve(run + ".checkers.pid"));
         }
         return command;
     }
@@ -71,7 +71,7 @@ public final class Keepalived implements AutoCloseable {
      *
      * @param forces whether it has the notify script that forces a new cluster
      */
-    public static Keepalived launchBeside(Dockerd engine, int priority, boolean forces) {
+    public static Keepalived launchOnSwarmHost(Dockerd engine, int priority, boolean forces) {
         Host host = engine.host();
         String config = """
                 global_defs {

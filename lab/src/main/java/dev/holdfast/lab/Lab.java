@@ -28,23 +28,23 @@ public final class Lab implements AutoCloseable {
     /** The address of {@link #gateway()}, and every host's default route whether it is there or not. */
     public static final String GATEWAY = "10.77.0.1";
 
-    private static final String FOLDER_PREFIX = "holdfast-lab-";
+    private static final String DIRECTORY_PREFIX = "holdfast-lab-";
     private static final String OWNER_FILE = "owner";
     private static final String SUBNET = "10.77.0.";
     private static final int FIRST_HOST = 11;
 
     private final String id;
-    private final Path folder;
+    private final Path directory;
     private final Map<String, Host> hosts = new LinkedHashMap<>();
     private final List<LabProcess> processes = new ArrayList<>();
-    private final List<AutoCloseable> parts = new ArrayList<>();
+    private final List<AutoCloseable> resources = new ArrayList<>();
     private final AtomicInteger ports = new AtomicInteger();
     private final AtomicBoolean closed = new AtomicBoolean();
     private final Thread shutdownHook = new Thread(this::remove, "lab-shutdown");
 
-    private Lab(String id, Path folder) {
+    private Lab(String id, Path directory) {
         this.id = id;
-        this.folder = folder;
+        this.directory = directory;
     }
 
     /**
@@ -57,7 +57,7 @@ public final class Lab implements AutoCloseable {
     }
 
     /**
-     * The same with a word that says what the lab is for; {@link #owners} finds labs by it.
+     * The same with a word that says what the lab is for; {@link #findJvms} finds labs by it.
      *
      * @param purpose one word
      */
@@ -80,17 +80,17 @@ public final class Lab implements AutoCloseable {
         while (true) {
             String id = Integer.toString(
                     ThreadLocalRandom.current().nextInt(36 * 36 * 36, 36 * 36 * 36 * 36), Character.MAX_RADIX);
-            Path folder = base.resolve(FOLDER_PREFIX + id);
+            Path directory = base.resolve(DIRECTORY_PREFIX + id);
             try {
                 // Complete before it gets its name: a folder without an owner would look like a dead lab's.
-                Path draft = Files.createTempDirectory(base, ".holdfast-lab-draft");
+                Path staging = Files.createTempDirectory(base, ".holdfast-lab-draft");
                 ProcessHandle me = ProcessHandle.current();
                 Files.writeString(
-                        draft.resolve(OWNER_FILE), me.pid() + " " + startTicks(me.pid()) + " " + purpose + "\n");
+                        staging.resolve(OWNER_FILE), me.pid() + " " + startTicks(me.pid()) + " " + purpose + "\n");
                 // Hooks and scripts of the hosts may run as other users.
-                Command.run("chmod", "755", draft.toString()).orThrow();
-                Files.move(draft, folder, StandardCopyOption.ATOMIC_MOVE);
-                return new Lab(id, folder);
+                Command.run("chmod", "755", staging.toString()).orThrow();
+                Files.move(staging, directory, StandardCopyOption.ATOMIC_MOVE);
+                return new Lab(id, directory);
             } catch (FileAlreadyExistsException e) {
                 // Another lab has this id.
             } catch (IOException e) {
@@ -145,8 +145,8 @@ public final class Lab implements AutoCloseable {
     }
 
     /** Where the lab keeps its files. */
-    public Path folder() {
-        return folder;
+    public Path directory() {
+        return directory;
     }
 
     String switchNamespace() {
@@ -179,9 +179,9 @@ public final class Lab implements AutoCloseable {
      */
     public synchronized Host host(String name, String interfaceName, String cidr) {
         String namespace = namespaceOf(name);
-        Path hostFolder = folder.resolve(name);
+        Path hostDirectory = directory.resolve(name);
         try {
-            Files.createDirectory(hostFolder);
+            Files.createDirectory(hostDirectory);
         } catch (IOException e) {
             throw new LabException("there is a host " + name + " already, or its folder cannot be made", e);
         }
@@ -195,7 +195,7 @@ public final class Lab implements AutoCloseable {
                         "-c",
                         "cd /proc/sys/net/ipv6/conf && for c in all default; do echo 0 > $c/accept_dad; done || true")
                 .orThrow();
-        Host host = new Host(this, name, namespace, interfaceName, cidr, hostFolder);
+        Host host = new Host(this, name, namespace, interfaceName, cidr, hostDirectory);
         if (cidr.startsWith(SUBNET) && !host.address().equals(GATEWAY)) {
             Command.run("ip", "-n", namespace, "route", "add", "default", "via", GATEWAY)
                     .orThrow();
@@ -215,7 +215,7 @@ public final class Lab implements AutoCloseable {
     }
 
     /** Who holds the address now. */
-    public List<Host> holders(String ip) {
+    public List<Host> ownersOf(String ip) {
         return hosts().stream().filter(host -> host.holds(ip)).toList();
     }
 
@@ -224,8 +224,8 @@ public final class Lab implements AutoCloseable {
      *
      * @throws LabException if that does not come about in time
      */
-    public void awaitSoleHolder(Host host, String ip, Duration limit) {
-        Await.untilEqual("the holders of " + ip, limit, () -> holders(ip), List.of(host));
+    public void awaitSoleOwner(Host host, String ip, Duration limit) {
+        Await.untilEqual("the holders of " + ip, limit, () -> ownersOf(ip), List.of(host));
     }
 
     /** Starts recording the adverts and ARP packets that pass the switch. */
@@ -275,7 +275,7 @@ public final class Lab implements AutoCloseable {
                 new ArrayList<>(List.of("nsenter", "--net=" + NAMESPACES.resolve(switchNamespace()), "--"));
         inside.addAll(command);
         LabProcess process = LabProcess.start(
-                "switch/" + processName, inside, folder, folder.resolve(processName + ".log"), List.of());
+                "switch/" + processName, inside, directory, directory.resolve(processName + ".log"), List.of());
         register(process);
         return process;
     }
@@ -290,8 +290,8 @@ public final class Lab implements AutoCloseable {
     }
 
     /** Has something closed with the lab, before its hosts go; the last one first. */
-    public synchronized void closeWithLab(AutoCloseable part) {
-        parts.add(part);
+    public synchronized void closeWithLab(AutoCloseable resource) {
+        resources.add(resource);
     }
 
     /** Everything that may explain a failure: addresses of all hosts and the end of everything that was printed. */
@@ -345,27 +345,27 @@ public final class Lab implements AutoCloseable {
         List<AutoCloseable> closing;
         List<LabProcess> ending;
         synchronized (this) {
-            closing = List.copyOf(parts).reversed();
+            closing = List.copyOf(resources).reversed();
             ending = List.copyOf(processes);
         }
         Cgroups.thaw(cgroup());
-        for (AutoCloseable part : closing) {
+        for (AutoCloseable resource : closing) {
             try {
-                part.close();
+                resource.close();
             } catch (Exception e) {
                 // Whatever it was: what follows ends the processes and removes the namespaces all the same.
             }
         }
         ending.stream().filter(LabProcess::isAlive).forEach(LabProcess::kill);
-        destroy(id, folder);
+        destroy(id, directory);
     }
 
     /** Removes what labs of dead JVMs left behind; never touches a living one's. */
     public static void sweep() {
-        try (DirectoryStream<Path> folders = Files.newDirectoryStream(base(), FOLDER_PREFIX + "*")) {
-            for (Path dead : folders) {
+        try (DirectoryStream<Path> directories = Files.newDirectoryStream(base(), DIRECTORY_PREFIX + "*")) {
+            for (Path dead : directories) {
                 if (owner(dead).isEmpty()) {
-                    destroy(dead.getFileName().toString().substring(FOLDER_PREFIX.length()), dead);
+                    destroy(dead.getFileName().toString().substring(DIRECTORY_PREFIX.length()), dead);
                 }
             }
         } catch (IOException e) {
@@ -374,10 +374,10 @@ public final class Lab implements AutoCloseable {
     }
 
     /** The living JVMs that own a lab of this purpose. */
-    public static List<ProcessHandle> owners(String purpose) {
+    public static List<ProcessHandle> findJvms(String purpose) {
         List<ProcessHandle> owners = new ArrayList<>();
-        try (DirectoryStream<Path> folders = Files.newDirectoryStream(base(), FOLDER_PREFIX + "*")) {
-            for (Path found : folders) {
+        try (DirectoryStream<Path> directories = Files.newDirectoryStream(base(), DIRECTORY_PREFIX + "*")) {
+            for (Path found : directories) {
                 Optional<ProcessHandle> owner = owner(found);
                 if (owner.isPresent() && ownerRecord(found).endsWith(" " + purpose)) {
                     owners.add(owner.get());
@@ -389,8 +389,8 @@ public final class Lab implements AutoCloseable {
         return owners;
     }
 
-    private static Optional<ProcessHandle> owner(Path labFolder) {
-        String[] words = ownerRecord(labFolder).split(" ", -1);
+    private static Optional<ProcessHandle> owner(Path labDirectory) {
+        String[] words = ownerRecord(labDirectory).split(" ", -1);
         if (words.length < 3) {
             return Optional.empty();
         }
@@ -399,9 +399,9 @@ public final class Lab implements AutoCloseable {
         return startTicks(pid).equals(words[1]) ? ProcessHandle.of(pid) : Optional.empty();
     }
 
-    private static String ownerRecord(Path labFolder) {
+    private static String ownerRecord(Path labDirectory) {
         try {
-            return Files.readString(labFolder.resolve(OWNER_FILE)).strip();
+            return Files.readString(labDirectory.resolve(OWNER_FILE)).strip();
         } catch (IOException e) {
             return "";
         }
@@ -418,15 +418,15 @@ public final class Lab implements AutoCloseable {
         }
     }
 
-    private static void destroy(String id, Path folder) {
+    private static void destroy(String id, Path directory) {
         List<String> namespaces = namespacesOf(id);
-        Cgroups.thaw(FOLDER_PREFIX + id);
+        Cgroups.thaw(DIRECTORY_PREFIX + id);
         for (String namespace : namespaces) {
             killAll(namespace);
             Command.run("ip", "netns", "del", namespace);
         }
-        Cgroups.remove(FOLDER_PREFIX + id);
-        Command.run(Await.LIMIT, List.of("rm", "-rf", "--one-file-system", folder.toString()));
+        Cgroups.remove(DIRECTORY_PREFIX + id);
+        Command.run(Await.LIMIT, List.of("rm", "-rf", "--one-file-system", directory.toString()));
     }
 
     private static List<String> namespacesOf(String id) {
@@ -456,6 +456,6 @@ public final class Lab implements AutoCloseable {
 
     /** The name of the control group that engines of this lab put their containers in. */
     String cgroup() {
-        return FOLDER_PREFIX + id;
+        return DIRECTORY_PREFIX + id;
     }
 }

@@ -41,10 +41,10 @@ public final class LabProcess implements AutoCloseable {
         this.reader = Thread.ofPlatform().daemon().name("lab-log-" + name).start(this::read);
     }
 
-    static LabProcess start(String name, List<String> command, Path folder, Path logFile, List<String> environment) {
+    static LabProcess start(String name, List<String> command, Path directory, Path logFile, List<String> environment) {
         List<String> inSession = new ArrayList<>(List.of("setsid"));
         inSession.addAll(command);
-        ProcessBuilder builder = Command.builder(inSession, folder).redirectErrorStream(true);
+        ProcessBuilder builder = Command.builder(inSession, directory).redirectErrorStream(true);
         for (String entry : environment) {
             int equals = entry.indexOf('=');
             builder.environment().put(entry.substring(0, equals), entry.substring(equals + 1));
@@ -115,8 +115,8 @@ public final class LabProcess implements AutoCloseable {
     }
 
     /** The first printed line that fits, if any yet. */
-    public Optional<Line> firstLine(Predicate<String> fits) {
-        return lines().stream().filter(line -> fits.test(line.text())).findFirst();
+    public Optional<Line> firstLine(Predicate<String> filter) {
+        return lines().stream().filter(line -> filter.test(line.text())).findFirst();
     }
 
     /**

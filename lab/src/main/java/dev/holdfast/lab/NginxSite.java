@@ -44,7 +44,7 @@ public final class NginxSite {
     }
 
     /** {@return the engine whose nginx serves the client} */
-    public Dockerd holder() {
+    public Dockerd owner() {
         return Await.value(
                 "a page",
                 LIMIT,
@@ -56,36 +56,36 @@ public final class NginxSite {
 
     /** Crashes the nginx that serves. */
     public ShortRequests.Tally crash() {
-        return client.during(() -> Examples.crash(holder(), "nginx"));
+        return client.during(() -> Examples.crash(owner(), "nginx"));
     }
 
     /** Replaces each task, one after the other. */
     public ShortRequests.Tally update() {
-        List<String> old = awaitAllManagers();
+        List<String> old = awaitHealthyContainers();
         return client.during(() -> {
             manager.docker("service", "update", "--detach", "--no-resolve-image", "--force", Examples.NGINX);
-            Await.until("new tasks", LIMIT, () -> Collections.disjoint(old, awaitAllManagers()));
+            Await.until("new tasks", LIMIT, () -> Collections.disjoint(old, awaitHealthyContainers()));
         });
     }
 
     /** Drains the node that serves, and makes it active again. */
     public ShortRequests.Tally drain() {
-        awaitAllManagers();
+        awaitHealthyContainers();
         return client.during(() -> {
-            Dockerd drained = holder();
+            Dockerd drained = owner();
             Swarm.setAvailability(manager, drained.host().name(), "drain");
             Await.until(
                     "the task to end",
                     LIMIT,
                     () -> drained.get("/containers/json").isEmpty());
             Swarm.setAvailability(manager, drained.host().name(), "active");
-            awaitAllManagers();
+            awaitHealthyContainers();
         });
     }
 
     /** Stops and starts each host in turn, in systemd's order: the VRRP program stops before Docker. */
     public ShortRequests.Tally reboot(Consumer<Host> stop, Consumer<Host> start) {
-        awaitAllManagers();
+        awaitHealthyContainers();
         return client.during(() -> engines().forEach(engine -> {
             stop.accept(engine.host());
             engine.stop();
@@ -94,14 +94,14 @@ public final class NginxSite {
             engine.relaunch(cluster.lab());
             start.accept(engine.host());
             cluster.awaitAllManagers(LIMIT);
-            awaitAllManagers();
+            awaitHealthyContainers();
         }));
     }
 
     /** Cuts off a manager that does not serve. */
     public void loseQuorum() {
-        awaitAllManagers();
-        List<Dockerd> managers = holder().equals(manager)
+        awaitHealthyContainers();
+        List<Dockerd> managers = owner().equals(manager)
                 ? cluster.managers()
                 : cluster.managers().reversed();
         managers.getLast().host().link().cut();
@@ -116,7 +116,7 @@ public final class NginxSite {
     }
 
     /** {@return the containers, once each host has a healthy one} */
-    public List<String> awaitAllManagers() {
+    public List<String> awaitHealthyContainers() {
         return engines().stream().map(Examples::awaitHealthy).toList();
     }
 }

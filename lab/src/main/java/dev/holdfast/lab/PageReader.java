@@ -33,12 +33,12 @@ public final class PageReader implements AutoCloseable {
      * How long a client went without its page. Each gap reaches from the last good reading before it to the first one after it, so
      * that it is never shorter than it was.
      *
-     * @param inAll all gaps together
+     * @param total all gaps together
      * @param longest the longest one
      */
-    public record Outage(Duration inAll, Duration longest) {
+    public record Outage(Duration total, Duration longest) {
         static Outage of(List<Reading> readings) {
-            Duration inAll = Duration.ZERO;
+            Duration total = Duration.ZERO;
             Duration longest = Duration.ZERO;
             Instant lastGood =
                     readings.isEmpty() ? Instant.EPOCH : readings.getFirst().begun();
@@ -48,13 +48,13 @@ public final class PageReader implements AutoCloseable {
                 gap |= !reading.good();
                 if (reading.good() || i == readings.size() - 1) {
                     Duration length = gap ? Duration.between(lastGood, reading.begun()) : Duration.ZERO;
-                    inAll = inAll.plus(length);
+                    total = total.plus(length);
                     longest = length.compareTo(longest) > 0 ? length : longest;
                     lastGood = reading.begun();
                     gap = false;
                 }
             }
-            return new Outage(inAll, longest);
+            return new Outage(total, longest);
         }
     }
 
@@ -71,10 +71,10 @@ public final class PageReader implements AutoCloseable {
         this.path = path;
         this.period = period;
         // A thread lives in the network namespace of the one that started it.
-        client.call(() -> Thread.ofPlatform().daemon().name("lab-reader").start(this::readOn));
+        client.call(() -> Thread.ofPlatform().daemon().name("lab-reader").start(this::readUntilClosed));
     }
 
-    private void readOn() {
+    private void readUntilClosed() {
         long next = System.nanoTime();
         for (int i = 0; running; i++) {
             int number = i;
@@ -88,9 +88,9 @@ public final class PageReader implements AutoCloseable {
         Instant begun = Instant.now();
         boolean good;
         try {
-            Http.Answer answer = Http.get(server, path, LIMIT);
-            good = answer.status() == 200
-                    && !answer.body().isBlank()
+            Http.Response response = Http.get(server, path, LIMIT);
+            good = response.status() == 200
+                    && !response.body().isBlank()
                     && Duration.between(begun, Instant.now()).compareTo(LIMIT) <= 0;
         } catch (IOException e) {
             good = false;
@@ -99,7 +99,7 @@ public final class PageReader implements AutoCloseable {
     }
 
     /** Whether the latest reading brought the page. */
-    public boolean reads() {
+    public boolean lastReadSucceeded() {
         var last = readings.lastEntry();
         return last != null && last.getValue().good();
     }
@@ -113,11 +113,11 @@ public final class PageReader implements AutoCloseable {
     }
 
     /** How long it went without the page among the readings that began in this time. */
-    public Outage without(Instant from, Instant to) {
-        List<Reading> asked = new ArrayList<>(readings.values());
-        asked.removeIf(
+    public Outage outageBetween(Instant from, Instant to) {
+        List<Reading> inRange = new ArrayList<>(readings.values());
+        inRange.removeIf(
                 reading -> reading.begun().isBefore(from) || reading.begun().isAfter(to));
-        return Outage.of(asked);
+        return Outage.of(inRange);
     }
 
     @Override

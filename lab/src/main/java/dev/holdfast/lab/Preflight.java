@@ -67,13 +67,13 @@ public final class Preflight {
     }
 
     private static boolean onPath(String tool) {
-        List<Path> folders = new ArrayList<>(SBIN);
+        List<Path> directories = new ArrayList<>(SBIN);
         String path = System.getenv("PATH");
         if (path != null) {
-            for (String folder : path.split(File.pathSeparator, -1)) {
-                folders.add(Path.of(folder));
+            for (String directory : path.split(File.pathSeparator, -1)) {
+                directories.add(Path.of(directory));
             }
         }
-        return folders.stream().anyMatch(folder -> Files.isExecutable(folder.resolve(tool)));
+        return directories.stream().anyMatch(directory -> Files.isExecutable(directory.resolve(tool)));
     }
 }

@@ -28,12 +28,12 @@ public final class Probe implements AutoCloseable {
     private final DatagramSocket socket;
     private final Map<String, String> hostByAddress;
     private final List<Echo> echoes = new ArrayList<>();
-    private final Map<Integer, Question> asked = new ConcurrentHashMap<>();
-    private final ConcurrentSkipListMap<Integer, String> answeredBy = new ConcurrentSkipListMap<>();
+    private final Map<Integer, Request> requests = new ConcurrentHashMap<>();
+    private final ConcurrentSkipListMap<Integer, String> responders = new ConcurrentSkipListMap<>();
     private volatile boolean running = true;
 
     /** It left between these two moments, which lie apart where a busy machine stopped the sender in the middle. */
-    private record Question(Instant before, Instant after) {}
+    private record Request(Instant before, Instant after) {}
 
     /**
      * Starts it.
@@ -47,22 +47,22 @@ public final class Probe implements AutoCloseable {
         hostByAddress = servers.stream().collect(Collectors.toUnmodifiableMap(Host::address, Host::name));
         servers.forEach(server -> echoes.add(new Echo(server)));
         socket = client.call(() -> new DatagramSocket(new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), 0)));
-        Thread.ofPlatform().daemon().name("lab-probe-ask").start(this::ask);
-        Thread.ofPlatform().daemon().name("lab-probe-hear").start(this::hear);
+        Thread.ofPlatform().daemon().name("lab-probe-ask").start(this::sendRequests);
+        Thread.ofPlatform().daemon().name("lab-probe-hear").start(this::receiveReplies);
     }
 
-    private void ask() {
+    private void sendRequests() {
         long next = System.nanoTime();
         ByteBuffer payload = ByteBuffer.allocate(4);
-        for (int question = 0; running; question++) {
-            payload.putInt(0, question);
+        for (int request = 0; running; request++) {
+            payload.putInt(0, request);
             Instant before = Instant.now();
             try {
                 socket.send(new DatagramPacket(payload.array(), 4, target));
             } catch (IOException e) {
                 // Nobody has the address: an unanswered question like any other.
             }
-            asked.put(question, new Question(before, Instant.now()));
+            requests.put(request, new Request(before, Instant.now()));
             next += PERIOD_NANOS;
             long wait = next - System.nanoTime();
             if (wait > 0) {
@@ -74,13 +74,13 @@ public final class Probe implements AutoCloseable {
         }
     }
 
-    private void hear() {
+    private void receiveReplies() {
         DatagramPacket packet = new DatagramPacket(new byte[64], 64);
         while (running) {
             try {
                 socket.receive(packet);
                 String address = packet.getAddress().getHostAddress();
-                answeredBy.put(
+                responders.put(
                         ByteBuffer.wrap(packet.getData()).getInt(0), hostByAddress.getOrDefault(address, address));
             } catch (IOException e) {
                 // Closed, or told that nobody has the address: the loop's condition decides.
@@ -104,9 +104,9 @@ public final class Probe implements AutoCloseable {
     }
 
     /** Who answered most recently, if anybody did within the last 100 questions. */
-    public Optional<String> answering() {
-        Map.Entry<Integer, String> last = answeredBy.lastEntry();
-        return last != null && asked.size() - last.getKey() < 100 ? Optional.of(last.getValue()) : Optional.empty();
+    public Optional<String> currentResponder() {
+        Map.Entry<Integer, String> last = responders.lastEntry();
+        return last != null && requests.size() - last.getKey() < 100 ? Optional.of(last.getValue()) : Optional.empty();
     }
 
     /** The longest gap that ended at or after that moment, the one that still lasts included. */
@@ -122,20 +122,20 @@ public final class Probe implements AutoCloseable {
         List<Gap> gaps = new ArrayList<>();
         Instant previous = null;
         String before = null;
-        for (Map.Entry<Integer, String> answer : answeredBy.entrySet()) {
-            Question question = asked.get(answer.getKey());
-            if (question == null) {
+        for (Map.Entry<Integer, String> reply : responders.entrySet()) {
+            Request request = requests.get(reply.getKey());
+            if (request == null) {
                 continue;
             }
-            Instant to = question.after();
+            Instant to = request.after();
             if (!to.isBefore(since) && previous != null) {
-                gaps.add(new Gap(previous, to, Optional.ofNullable(before), Optional.of(answer.getValue())));
+                gaps.add(new Gap(previous, to, Optional.ofNullable(before), Optional.of(reply.getValue())));
             }
-            previous = question.before();
-            before = answer.getValue();
+            previous = request.before();
+            before = reply.getValue();
         }
-        Instant lastAnswer = previous == null ? since : previous;
-        gaps.add(new Gap(lastAnswer, now, Optional.ofNullable(before), Optional.empty()));
+        Instant lastReply = previous == null ? since : previous;
+        gaps.add(new Gap(lastReply, now, Optional.ofNullable(before), Optional.empty()));
         return gaps;
     }
 
@@ -145,25 +145,25 @@ public final class Probe implements AutoCloseable {
 
     /** How many of the questions asked since then have no answer, those after the last answered one aside. */
     public int lostSince(Instant since) {
-        if (answeredBy.isEmpty()) {
+        if (responders.isEmpty()) {
             return 0;
         }
-        int lastAnswered = answeredBy.lastKey();
-        return (int) asked.entrySet().stream()
-                .filter(question -> question.getKey() < lastAnswered
-                        && !question.getValue().before().isBefore(since)
-                        && !answeredBy.containsKey(question.getKey()))
+        int lastAnswered = responders.lastKey();
+        return (int) requests.entrySet().stream()
+                .filter(request -> request.getKey() < lastAnswered
+                        && !request.getValue().before().isBefore(since)
+                        && !responders.containsKey(request.getKey()))
                 .count();
     }
 
     /** How many questions were asked. */
-    public int questions() {
-        return asked.size();
+    public int requestCount() {
+        return requests.size();
     }
 
     /** How many of them were answered. */
-    public int answers() {
-        return answeredBy.size();
+    public int replyCount() {
+        return responders.size();
     }
 
     @Override

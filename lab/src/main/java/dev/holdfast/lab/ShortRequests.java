@@ -29,14 +29,14 @@ public final class ShortRequests implements AutoCloseable {
         client.call(() -> Thread.ofPlatform().daemon().start(() -> {
             try (ExecutorService threads = Executors.newCachedThreadPool()) {
                 while (!closed) {
-                    threads.execute(() -> ask(server));
+                    threads.execute(() -> sendRequest(server));
                     LockSupport.parkNanos(PERIOD.toNanos());
                 }
             }
         }));
     }
 
-    private void ask(InetSocketAddress server) {
+    private void sendRequest(InetSocketAddress server) {
         try {
             String body = Http.get(server, "/", LIMIT).body().strip();
             long now = System.nanoTime();
@@ -53,17 +53,17 @@ public final class ShortRequests implements AutoCloseable {
 
     /** {@return what the client sees during an event, and until its last requests have ended} */
     public Tally during(Runnable event) {
-        awaitAnswers();
+        awaitResponses();
         long servedBefore = served.get();
         long failedBefore = failed.get();
         longestGapNanos.set(0);
         event.run();
-        awaitAnswers();
+        awaitResponses();
         return new Tally(
                 served.get() - servedBefore, failed.get() - failedBefore, Duration.ofNanos(longestGapNanos.get()));
     }
 
-    private void awaitAnswers() {
+    private void awaitResponses() {
         long enough = served.get() + 2 * LIMIT.dividedBy(PERIOD);
         Await.until("answers for the client", Duration.ofMinutes(1), () -> served.get() >= enough);
     }

@@ -54,7 +54,7 @@ public final class Swarm {
      * @param role {@code manager} or {@code worker}
      */
     public static void join(Engine member, Engine joining, String role) {
-        String token = despiteElections(member, "swarm", "join-token", "-q", role);
+        String token = retryDuringElections(member, "swarm", "join-token", "-q", role);
         try {
             joining.docker(
                     "swarm",
@@ -92,9 +92,9 @@ public final class Swarm {
     }
 
     /** All nodes as this engine tells; empty if it cannot tell (no manager, no leader, no engine). */
-    public static List<Node> nodes(Engine asked) {
+    public static List<Node> nodes(Engine engine) {
         List<Node> nodes = new ArrayList<>();
-        for (JsonNode node : asked.get("/nodes")) {
+        for (JsonNode node : engine.get("/nodes")) {
             JsonNode manager = node.path("ManagerStatus");
             String address = manager.path("Addr").asText("").replaceFirst(":\\d+$", "");
             nodes.add(new Node(
@@ -117,24 +117,24 @@ public final class Swarm {
     }
 
     /** The names of the services, as this engine tells. */
-    public static List<String> services(Engine asked) {
-        return names(asked.get("/services"));
+    public static List<String> services(Engine engine) {
+        return names(engine.get("/services"));
     }
 
     /** The names of the secrets, as this engine tells. */
-    public static List<String> secrets(Engine asked) {
-        return names(asked.get("/secrets"));
+    public static List<String> secrets(Engine engine) {
+        return names(engine.get("/secrets"));
     }
 
     /** The names of the configs, as this engine tells. */
-    public static List<String> configs(Engine asked) {
-        return names(asked.get("/configs"));
+    public static List<String> configs(Engine engine) {
+        return names(engine.get("/configs"));
     }
 
     /** The names of the overlay networks that somebody made, as this engine tells. */
-    public static List<String> networks(Engine asked) {
+    public static List<String> networks(Engine engine) {
         List<String> names = new ArrayList<>();
-        for (JsonNode network : asked.get("/networks")) {
+        for (JsonNode network : engine.get("/networks")) {
             if (network.path("Driver").asText().equals("overlay")
                     && !network.path("Ingress").asBoolean()) {
                 names.add(network.path("Name").asText());
@@ -185,7 +185,7 @@ public final class Swarm {
         command.addAll(options);
         command.addAll(List.of(Dockerd.IMAGE, "/bin/busybox"));
         command.addAll(List.of(busybox));
-        despiteElections(manager, command.toArray(String[]::new));
+        retryDuringElections(manager, command.toArray(String[]::new));
     }
 
     /** Replaces each task of a service in a rolling update, and waits until that has ended. */
@@ -225,11 +225,11 @@ public final class Swarm {
 
     /** Makes an overlay network. */
     public static void createNetwork(Engine manager, String name) {
-        despiteElections(manager, "network", "create", "--driver", "overlay", name);
+        retryDuringElections(manager, "network", "create", "--driver", "overlay", name);
     }
 
     /** Runs a docker command, and repeats it if an election gets in its way. A busy machine can cause one at any time. */
-    private static String despiteElections(Engine manager, String... arguments) {
+    private static String retryDuringElections(Engine manager, String... arguments) {
         AtomicBoolean repeated = new AtomicBoolean();
         return Await.value("a leader to answer " + manager.host(), Await.LIMIT, () -> {
             try {

@@ -31,13 +31,13 @@ public final class SwarmCluster {
     public record Contents(
             String cluster, List<String> services, List<String> secrets, List<String> configs, List<String> networks) {
         /** What this engine tells; everything empty if it cannot tell. */
-        public static Contents of(Dockerd asked) {
+        public static Contents of(Dockerd engine) {
             return new Contents(
-                    asked.get("/swarm").path("ID").asText(""),
-                    sorted(Swarm.services(asked)),
-                    sorted(Swarm.secrets(asked)),
-                    sorted(Swarm.configs(asked)),
-                    sorted(Swarm.networks(asked)));
+                    engine.get("/swarm").path("ID").asText(""),
+                    sorted(Swarm.services(engine)),
+                    sorted(Swarm.secrets(engine)),
+                    sorted(Swarm.configs(engine)),
+                    sorted(Swarm.networks(engine)));
         }
 
         private static List<String> sorted(List<String> names) {
@@ -110,8 +110,8 @@ public final class SwarmCluster {
     }
 
     /** Those of the engines that say of themselves that they lead; more than one when the Swarm has come apart. */
-    public static List<Dockerd> leaders(List<Dockerd> asked) {
-        return asked.stream().filter(Swarm::leads).toList();
+    public static List<Dockerd> leaders(List<Dockerd> candidates) {
+        return candidates.stream().filter(Swarm::leads).toList();
     }
 
     /**
@@ -119,11 +119,11 @@ public final class SwarmCluster {
      *
      * @throws LabException if none does in time
      */
-    public static Dockerd awaitLeader(List<Dockerd> asked, Duration limit) {
+    public static Dockerd awaitLeader(List<Dockerd> candidates, Duration limit) {
         return Await.value(
-                "one of " + hosts(asked) + " to lead",
+                "one of " + hosts(candidates) + " to lead",
                 limit,
-                () -> asked.stream().filter(Swarm::leads).findFirst().orElse(null));
+                () -> candidates.stream().filter(Swarm::leads).findFirst().orElse(null));
     }
 
     /** The hosts of engines. */
@@ -138,9 +138,9 @@ public final class SwarmCluster {
     }
 
     /** How many managers that engine says can be reached; 0 if it cannot tell. */
-    public static int reachableManagers(Engine asked) {
+    public static int reachableManagers(Engine engine) {
         return (int)
-                Swarm.nodes(asked).stream().filter(Swarm.Node::reachableManager).count();
+                Swarm.nodes(engine).stream().filter(Swarm.Node::reachableManager).count();
     }
 
     /**
@@ -163,11 +163,11 @@ public final class SwarmCluster {
 
     /** How each engine sees itself and the others, for messages. */
     public String describe() {
-        List<String> said = new ArrayList<>();
+        List<String> views = new ArrayList<>();
         for (Dockerd engine : managers) {
             List<Swarm.Node> nodes = Swarm.nodes(engine);
             var info = engine.get("/info").path("Swarm");
-            said.add("%s: %s%s%s"
+            views.add("%s: %s%s%s"
                     .formatted(
                             engine.host(),
                             info.path("LocalNodeState").asText("no answer"),
@@ -180,7 +180,7 @@ public final class SwarmCluster {
                                                     .map(node -> node.address() + (node.leader() ? " leads" : ""))
                                                     .toList()));
         }
-        return String.join("; ", said);
+        return String.join("; ", views);
     }
 
     /** How many calls to force a new cluster all engines together have received. */

@@ -23,7 +23,7 @@ public final class VipWatch implements AutoCloseable {
     private final String ip;
     private final Instant started = Instant.now();
     private final Map<Host, LabProcess> monitors = new LinkedHashMap<>();
-    private final List<Host> initialHolders = new ArrayList<>();
+    private final List<Host> initialOwners = new ArrayList<>();
 
     VipWatch(String ip, List<Host> hosts) {
         this.ip = ip;
@@ -43,7 +43,7 @@ public final class VipWatch implements AutoCloseable {
             // The monitor says nothing until something happens, so wait until it listens, and only then look.
             awaitListening(host);
             if (host.holds(ip)) {
-                initialHolders.add(host);
+                initialOwners.add(host);
             }
         }
     }
@@ -69,8 +69,8 @@ public final class VipWatch implements AutoCloseable {
      * @param from since when
      * @param to until when; empty if it still does
      */
-    public record Holding(Host host, Instant from, Optional<Instant> to) {
-        private Duration overlap(Holding other, Instant since, Instant now) {
+    public record Ownership(Host host, Instant from, Optional<Instant> to) {
+        private Duration overlap(Ownership other, Instant since, Instant now) {
             Instant start = latest(since, latest(from, other.from));
             Instant end = earliest(to.orElse(now), other.to.orElse(now));
             return end.isAfter(start) ? Duration.between(start, end) : Duration.ZERO;
@@ -91,10 +91,10 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /** All holdings so far, by their beginning. */
-    public List<Holding> holdings() {
-        List<Holding> all = new ArrayList<>();
+    public List<Ownership> ownerships() {
+        List<Ownership> all = new ArrayList<>();
         monitors.forEach((host, monitor) -> {
-            Instant since = initialHolders.contains(host) ? started : null;
+            Instant since = initialOwners.contains(host) ? started : null;
             for (LabProcess.Line line : monitor.lines()) {
                 Matcher event = EVENT.matcher(line.text());
                 if (!event.matches() || !event.group(3).equals(ip)) {
@@ -105,23 +105,23 @@ public final class VipWatch implements AutoCloseable {
                 if (!gone && since == null) {
                     since = at;
                 } else if (gone && since != null) {
-                    all.add(new Holding(host, since, Optional.of(at)));
+                    all.add(new Ownership(host, since, Optional.of(at)));
                     since = null;
                 }
             }
             if (since != null) {
-                all.add(new Holding(host, since, Optional.empty()));
+                all.add(new Ownership(host, since, Optional.empty()));
             }
         });
-        all.sort(Comparator.comparing(Holding::from));
+        all.sort(Comparator.comparing(Ownership::from));
         return all;
     }
 
     /** When this host first took the address at or after that moment, if it has. */
     public Optional<Instant> takenBy(Host host, Instant atOrAfter) {
-        return holdings().stream()
-                .filter(holding -> holding.host() == host && !holding.from().isBefore(atOrAfter))
-                .map(Holding::from)
+        return ownerships().stream()
+                .filter(ownership -> ownership.host() == host && !ownership.from().isBefore(atOrAfter))
+                .map(Ownership::from)
                 .findFirst();
     }
 
@@ -138,7 +138,7 @@ public final class VipWatch implements AutoCloseable {
     /** The longest time that any two hosts held the address together, counted from that moment on. */
     public Duration longestOverlapSince(Instant since) {
         Instant now = Instant.now();
-        List<Holding> all = holdings();
+        List<Ownership> all = ownerships();
         Duration longest = Duration.ZERO;
         for (int i = 0; i < all.size(); i++) {
             for (int j = i + 1; j < all.size(); j++) {

@@ -90,8 +90,8 @@ public final class VirtualMachine extends Engine {
                 "mem=" + MEMORY,
                 // The default, ptrace, makes every system call several times slower.
                 "seccomp=on",
-                "uml_dir=" + folder,
-                "ubd0=" + folder.resolve("disk.cow") + "," + disk,
+                "uml_dir=" + directory,
+                "ubd0=" + directory.resolve("disk.cow") + "," + disk,
                 "root=/dev/ubda",
                 "rw",
                 // Without gro, the guest drops the large TCP segments that a tap delivers.
@@ -174,7 +174,7 @@ public final class VirtualMachine extends Engine {
      * @throws LabException if a command fails, or the guest does not answer
      */
     public String run(String script) {
-        String answer = host.call(() -> {
+        String response = host.call(() -> {
             try (Socket shell = new Socket()) {
                 shell.connect(
                         new InetSocketAddress(InetAddress.ofLiteral(CONTROL_ADDRESS), SHELL_PORT), CONNECT_MILLIS);
@@ -185,11 +185,11 @@ public final class VirtualMachine extends Engine {
             }
         });
         String success = "\n0\n";
-        if (!answer.endsWith(success)) {
+        if (!response.endsWith(success)) {
             throw new LabException(
-                    "\"%s\" failed on %s, with this output and exit status: %s".formatted(script, host, answer));
+                    "\"%s\" failed on %s, with this output and exit status: %s".formatted(script, host, response));
         }
-        return answer.substring(0, answer.length() - success.length());
+        return response.substring(0, response.length() - success.length());
     }
 
     /** Returns the contents of a file in the guest, or an empty string if there is no such file. */

@@ -52,8 +52,8 @@ public final class WebPages {
         InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral(ip), port);
         return from.call(() -> {
             try {
-                Http.Answer answer = Http.get(address, path, Duration.ofSeconds(5));
-                return answer.status() == 200 ? answer.body().strip() : "";
+                Http.Response response = Http.get(address, path, Duration.ofSeconds(5));
+                return response.status() == 200 ? response.body().strip() : "";
             } catch (IOException e) {
                 return "";
             }

@@ -40,7 +40,7 @@ class AddressCasesTest {
         a.awaitReady();
         b.awaitReady();
         first = joined.add(a, "");
-        lab.awaitSoleHolder(a.host(), VIP, SOON);
+        lab.awaitSoleOwner(a.host(), VIP, SOON);
         second = joined.add(b, "");
     }
 
@@ -94,7 +94,7 @@ class AddressCasesTest {
 
         up(a, file("both_recreated"));
         up(b, file("both_recreated"));
-        lab.awaitSoleHolder(a.host(), ADDRESS, PROMPTLY);
+        lab.awaitSoleOwner(a.host(), ADDRESS, PROMPTLY);
         assertThat(resolves()).isTrue();
         assertThat(a.docker("ps")).contains("health: starting");
     }
@@ -103,7 +103,7 @@ class AddressCasesTest {
     void keepsAddressOnShortFreezeAndReturningCable(Lab lab) throws IOException {
         startForDns(lab);
         up(a, file("short_freeze"));
-        lab.awaitSoleHolder(a.host(), ADDRESS, SOON);
+        lab.awaitSoleOwner(a.host(), ADDRESS, SOON);
         up(b, file("short_freeze"));
         awaitBothReady();
         for (int i = 0; i < 3; i++) {
@@ -119,8 +119,8 @@ class AddressCasesTest {
         assertThat(second.log()).doesNotContain("Entering MASTER");
 
         a.host().link().unplug();
-        lab.awaitSoleHolder(b.host(), VIP, SOON);
-        lab.awaitSoleHolder(b.host(), ADDRESS, SOON);
+        lab.awaitSoleOwner(b.host(), VIP, SOON);
+        lab.awaitSoleOwner(b.host(), ADDRESS, SOON);
         a.host().link().plug();
         Await.holdsFor(
                 "the addresses stay away",
@@ -138,7 +138,7 @@ class AddressCasesTest {
         awaitStatus("Port 53 is not published at the VIP");
         awaitStatus("is inherited from its image");
         Await.holdsFor(
-                "nobody holds the address", PROMPTLY, () -> lab.holders(ADDRESS).isEmpty());
+                "nobody holds the address", PROMPTLY, () -> lab.ownersOf(ADDRESS).isEmpty());
 
         // The DNS how-to gives this form, so that containers on the holder get their answers over UDP.
         b.host().exec("sysctl", "-w", "net.ipv4.ip_nonlocal_bind=1");
@@ -147,7 +147,7 @@ class AddressCasesTest {
                 file("container_asks_address")
                         .replace("\"53:53", "\"" + ADDRESS + ":53:53")
                         .replace("[nslookup,", "[nslookup, -type=a,"));
-        lab.awaitSoleHolder(b.host(), ADDRESS, SOON);
+        lab.awaitSoleOwner(b.host(), ADDRESS, SOON);
         assertThat(resolves()).isTrue();
         compose(b, "run -T --rm app");
     }
@@ -163,16 +163,16 @@ class AddressCasesTest {
         b.docker("swarm", "join", "--token", a.docker("swarm", "join-token", "-q", "worker"), "10.78.0.1");
         WebSwarm web = new WebSwarm(List.of(a, b), client);
         web.exporterOnlyOn(a);
-        lab.awaitSoleHolder(a.host(), VIP, SOON);
+        lab.awaitSoleOwner(a.host(), VIP, SOON);
 
         web.stopListening(a);
-        lab.awaitSoleHolder(b.host(), VIP, PROMPTLY);
+        lab.awaitSoleOwner(b.host(), VIP, PROMPTLY);
         web.listen(a);
         web.stopListening(b);
-        lab.awaitSoleHolder(a.host(), VIP, PROMPTLY);
+        lab.awaitSoleOwner(a.host(), VIP, PROMPTLY);
         web.listen(b);
         a.host().exec("iptables", "-I", "DOCKER-USER", "-i", a.host().interfaceName(), "-j", "DROP");
-        lab.awaitSoleHolder(b.host(), VIP, PROMPTLY);
+        lab.awaitSoleOwner(b.host(), VIP, PROMPTLY);
         awaitStatus("service-unreachable");
     }
 
@@ -192,7 +192,7 @@ class AddressCasesTest {
                         + " and run sudo holdfast reload: " + line);
 
         Files.writeString(
-                host.folder().resolve("holdfast.conf"),
+                host.directory().resolve("holdfast.conf"),
                 "\n"
                         + line.replace("INTERFACE", "vlan5")
                                 .replace("FREE_ID", "53")

@@ -99,7 +99,7 @@ class AddressFollowsProxyTest {
         Dockerd second = cluster.engines().getLast();
         agents.getFirst().command("address", "allow", ADDRESS);
         deployOn(manager, "dns1", 53, "--container-label=holdfast.address=" + ADDRESS);
-        lab.awaitSoleHolder(manager.host(), ADDRESS, SOON);
+        lab.awaitSoleOwner(manager.host(), ADDRESS, SOON);
         deployOn(second, "dns2", 53, "--container-label=holdfast.address=" + ADDRESS);
         Await.holdsFor("the address stays", WATCH, () -> manager.host().holds(ADDRESS));
         assertNoWarningAboutTheAddress();

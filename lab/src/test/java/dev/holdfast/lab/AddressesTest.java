@@ -33,14 +33,14 @@ class AddressesTest {
         Host a = lab.host("a");
         List<VipWatch> watches = RouterPair.VIPS.stream().map(lab::watch).toList();
         AgentProcess agent = AgentProcess.start(a, RouterPair.holdfast(a, 200, Duration.ofSeconds(1)));
-        RouterPair.VIPS.forEach(vip -> lab.awaitSoleHolder(a, vip, LIMIT));
+        RouterPair.VIPS.forEach(vip -> lab.awaitSoleOwner(a, vip, LIMIT));
         // Long enough for an address that nobody renews to be gone.
         double sent = agent.metric("holdfast_vrrp_advertisements_sent_total", "vrrp_instance", "VI_4");
         Await.until(
                 "six more adverts",
                 LIMIT,
                 () -> agent.metric("holdfast_vrrp_advertisements_sent_total", "vrrp_instance", "VI_4") >= sent + 6);
-        assertThat(watches).allSatisfy(watch -> assertThat(watch.holdings()).hasSize(1));
+        assertThat(watches).allSatisfy(watch -> assertThat(watch.ownerships()).hasSize(1));
 
         Instant alive = Instant.now();
         agent.process().kill();
@@ -50,9 +50,9 @@ class AddressesTest {
             Await.until(
                     "the end of the address",
                     LIMIT,
-                    () -> watch.holdings().getLast().to().isPresent());
+                    () -> watch.ownerships().getLast().to().isPresent());
             // The kernel looks for expired addresses some times a second.
-            assertThat(watch.holdings().getLast().to().orElseThrow())
+            assertThat(watch.ownerships().getLast().to().orElseThrow())
                     .isBetween(alive.plusSeconds(1), dead.plusMillis(4_500));
         }
         assertThat(a.addresses()).doesNotContainAnyElementsOf(RouterPair.VIPS);
@@ -124,7 +124,7 @@ class AddressesTest {
         Rival owner = routers.first();
         Host host = owner.host();
         // A program that goes on running, as a network service does: ip with commands from a FIFO.
-        Path commands = host.folder().resolve("commands");
+        Path commands = host.directory().resolve("commands");
         host.exec("mkfifo", commands.toString());
         LabProcess remover = host.start("remover", "ip", "-force", "-batch", commands.toString());
         int said = printed(owner);
@@ -140,7 +140,7 @@ class AddressesTest {
                 Await.until(
                         "the address to be put back",
                         LIMIT,
-                        () -> routers.holdings(VIP_4).size() > round + 1 && host.holds(VIP_4));
+                        () -> routers.ownerships(VIP_4).size() > round + 1 && host.holds(VIP_4));
             }
             awaitLogged(
                     owner,

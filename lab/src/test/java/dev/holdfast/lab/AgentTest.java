@@ -39,12 +39,12 @@ class AgentTest {
                 AgentProcess.start(a, Router.of(Mode.V2_MULTICAST, 200).holdfast(a));
         AgentProcess agentB =
                 AgentProcess.start(b, Router.of(Mode.V2_MULTICAST, 100).holdfast(b));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agentA.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         agentB.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
         Probe probe = new Probe(client, Router.VIP, List.of(a, b));
         lab.closeWithLab(probe);
-        Await.until("answers from a", LIMIT, () -> probe.answering().equals(Optional.of("a")));
+        Await.until("answers from a", LIMIT, () -> probe.currentResponder().equals(Optional.of("a")));
 
         Instant before = Instant.now();
         assertThat(agentA.terminate()).isZero();
@@ -67,7 +67,7 @@ class AgentTest {
         assertThat(watch.longestOverlapSince(before))
                 .as("a waits for b's announcement, half a second at most")
                 .isLessThan(Duration.ofMillis(500).plus(NOISE));
-        Await.until("answers from b", LIMIT, () -> probe.answering().equals(Optional.of("b")));
+        Await.until("answers from b", LIMIT, () -> probe.currentResponder().equals(Optional.of("b")));
         assertThat(probe.longestGapSince(before).length())
                 .as("less than if a had released the address before b took it")
                 .isLessThan(Duration.ofMillis(Mode.V2_MULTICAST.skewMillis(100)));
@@ -79,7 +79,7 @@ class AgentTest {
     void servesStatusOnAllEndpoints(Lab lab) {
         Host a = lab.host("a");
         AgentProcess agent = start(a, 200);
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         assertThat(agent.httpStatus("/healthz")).isEqualTo(200);
         assertThat(agent.httpStatus("/readyz")).isEqualTo(200);
@@ -103,16 +103,16 @@ class AgentTest {
         Path healthy = a.write("healthy", "");
         AgentProcess agentA = startTracked(a, 200, healthy, 0);
         start(b, 100);
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
 
         Instant before = delete(healthy);
-        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         agentA.process().awaitLine("(VI_1) Entering FAULT STATE", LIMIT);
         assertThat(watch.longestOverlapSince(before)).isLessThan(Duration.ofMillis(140));
 
         a.write("healthy", "");
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agentA.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
     }
 
@@ -121,8 +121,8 @@ class AgentTest {
         Host a = lab.host("a");
         Host b = lab.host("b");
         start(b, 100);
-        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
-        Path healthy = a.folder().resolve("healthy");
+        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
+        Path healthy = a.directory().resolve("healthy");
         VipWatch watch = lab.watch(Router.VIP);
         Instant before = Instant.now();
         AgentProcess agent = AgentProcess.start(
@@ -135,7 +135,7 @@ class AgentTest {
         assertThat(b.holds(Router.VIP)).isTrue();
 
         a.write("healthy", "");
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
     }
 
     @Test
@@ -146,14 +146,14 @@ class AgentTest {
         a.exec("ip", "link", "set", "far", "up");
         AgentProcess agent = AgentProcess.start(
                 a, Router.of(Router.Mode.V3_FAST, 200).holdfast(a, "track { interfaces = [uplink] }", ""));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
 
         a.exec("ip", "link", "set", "far", "down");
         agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         assertThat(a.holds(Router.VIP)).isFalse();
         agent.process().awaitLine("Interface uplink is DOWN: no carrier", LIMIT);
         a.exec("ip", "link", "set", "far", "up");
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         a.exec("ip", "link", "delete", "uplink");
         agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         Await.until(
@@ -168,10 +168,10 @@ class AgentTest {
         Path healthy = a.write("healthy", "");
         AgentProcess agentA = startTracked(a, 200, healthy, -150);
         start(b, 100);
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
 
         delete(healthy);
-        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         agentA.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
         Await.until(
                 "a to have said its lower priority",
@@ -180,7 +180,7 @@ class AgentTest {
                         .anyMatch(advert -> advert.source().equals(a.address()) && advert.priority() == 50));
 
         a.write("healthy", "");
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
     }
 
     private static AgentProcess startTracked(Host host, int priority, Path healthy, int weight) {
@@ -208,13 +208,13 @@ class AgentTest {
     @Test
     void runsHooksInOrderWithKeepalivedArguments(Lab lab) {
         Host a = lab.host("a");
-        Path notify = a.writeScript("notify.sh", "#!/bin/sh\necho \"$@\" >> " + a.folder() + "/notified\n");
-        Path stop = a.writeScript("stop.sh", "#!/bin/sh\necho stop \"$@\" >> " + a.folder() + "/notified\n");
+        Path notify = a.writeScript("notify.sh", "#!/bin/sh\necho \"$@\" >> " + a.directory() + "/notified\n");
+        Path stop = a.writeScript("stop.sh", "#!/bin/sh\necho stop \"$@\" >> " + a.directory() + "/notified\n");
         AgentProcess agent = AgentProcess.start(
                 a,
                 Router.of(Mode.V3_FAST, 200)
                         .holdfast(a, "notify { any = [\"%s\"], stop = [\"%s\"] }".formatted(notify, stop), ""));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Await.until("the hook of MASTER", LIMIT, () -> a.read("notified").contains("MASTER"));
         assertThat(agent.terminate()).isZero();
         assertThat(a.read("notified").lines())
@@ -224,10 +224,10 @@ class AgentTest {
     @Test
     void runsScriptsLikeKeepalived(Lab lab) throws IOException {
         Host a = lab.host("a");
-        String notified = a.folder() + "/notified";
+        String notified = a.directory() + "/notified";
         Path open = a.writeScript("open.sh", "#!/bin/sh\necho open >> " + notified + "\n");
         Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxrwxrwx"));
-        Path check = a.writeScript("check.sh", "#!/bin/sh\necho no service >&2\n[ ! -e " + a.folder() + "/bad ]\n");
+        Path check = a.writeScript("check.sh", "#!/bin/sh\necho no service >&2\n[ ! -e " + a.directory() + "/bad ]\n");
         Path slow = a.writeScript("slow.sh", "#!/bin/sh\necho master >> " + notified + "\nsleep 120\n");
         Path fault = a.writeScript("fault.sh", "#!/bin/sh\necho fault >> " + notified + "\n");
         AgentProcess agent = AgentProcess.startWithKeepalivedConf(
@@ -267,7 +267,7 @@ class AgentTest {
         VipWatch watch = lab.watch(Router.VIP);
         Router router = Router.tolerant(Mode.V3_FAST, 150);
         AgentProcess agent = AgentProcess.start(a, router.holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
 
         agent.reload(router.holdfast(a).replace("priority = 150", "priority = 1500"));
@@ -294,7 +294,7 @@ class AgentTest {
 
         agent.reload(router.holdfast(a).replace("priority = 150", "priority = 180"));
         Await.until("the new priority", LIMIT, () -> agent.stateFile().contains("INSTANCE VI_1 MASTER 180"));
-        assertThat(watch.holdings())
+        assertThat(watch.ownerships())
                 .as("the address never moved")
                 .hasSize(1)
                 .allSatisfy(holding -> assertThat(holding.to()).isEmpty());

@@ -75,7 +75,7 @@ class AlertsTest {
             return AgentProcess.start(
                     on,
                     on.read(FILE) + more,
-                    new AgentProcess.Surroundings(List.of("unshare", "--mount", "sh", "-c", mount, "sh"), List.of()));
+                    new AgentProcess.LaunchOptions(List.of("unshare", "--mount", "sh", "-c", mount, "sh"), List.of()));
         }
     }
 
@@ -89,7 +89,7 @@ class AlertsTest {
                                 AgentProcess.executable(),
                                 arguments,
                                 host.name(),
-                                host.folder().resolve(FILE)));
+                                host.directory().resolve(FILE)));
         return host;
     }
 
@@ -117,7 +117,7 @@ class AlertsTest {
         AgentProcess b = ntfy.agent(join(lab.host("b"), a), "");
         AgentProcess c = ntfy.agent(join(lab.host("c"), a), "");
         awaitConnected(a, b, c);
-        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(a.host(), Router.VIP, SOON);
         assertThat(b.host().exec("stat", "-c", "%a", FILE)).isEqualTo("600\n");
         assertThat(c.tryCommand("alerts", "test").orThrow().err()).isEmpty();
         Await.holdsFor(
@@ -154,7 +154,7 @@ class AlertsTest {
         assertThat(a.tryCommand("alerts", "test").orThrow().err()).contains("Alerts are not configured on b");
         assertThat(ntfy.messages("test"))
                 .containsExactly("Notifications from a reach this receiver. No action is needed.");
-        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(a.host(), Router.VIP, SOON);
         assertThat(b.command("status", "--check")).contains("Alerts are not configured on b");
 
         // An error on a host without alerts.

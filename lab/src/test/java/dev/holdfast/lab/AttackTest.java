@@ -94,7 +94,7 @@ class AttackTest {
         switch (attack) {
             case HTTP_CLIENTS -> stranger.hostileClients(scene.agent().host(), 120);
             case STATUS_SOCKET ->
-                scene.local().newFieldNames(scene.agent().host().folder().resolve("run/status.sock"));
+                scene.local().newFieldNames(scene.agent().host().directory().resolve("run/status.sock"));
             case ARP -> stranger.arpFlood(Router.VIP);
             case ADVERTS ->
                 stranger.advertFlood(
@@ -138,7 +138,7 @@ class AttackTest {
     void onlyVrrpAndGarbageCollectorRunInRealTime(Lab lab) {
         Host a = lab.host("a");
         AgentProcess agent = AgentProcess.start(a, config(a, 200, List.of(a)));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         assumeFalse(agent.log().contains("Cannot enable real-time scheduling"), "needs real-time scheduling");
 
         String threads = Command.run(
@@ -179,7 +179,7 @@ class AttackTest {
         List<Host> known = List.of(a, b, stranger);
         AgentProcess agent = AgentProcess.start(a, config(a, 200, known));
         AgentProcess other = AgentProcess.start(b, config(b, 100, known));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         awaitConnected(agent, other);
         int lines = other.process().lines().size();
         AttackCost cost;
@@ -191,7 +191,7 @@ class AttackTest {
             cost = AttackCost.of(lab, agent, () -> attacks.forEach(attack -> begin(attack, scene)), LENGTH);
             assertThat(other.process().linesFrom(lines))
                     .noneMatch(line -> line.text().contains("Entering MASTER"));
-            assertThat(lab.holders(Router.VIP)).containsExactly(a);
+            assertThat(lab.ownersOf(Router.VIP)).containsExactly(a);
             // Not even when it has to find its way in anew.
             other.restart();
             long up = System.nanoTime();
@@ -206,7 +206,7 @@ class AttackTest {
                     () -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_bad") > 0);
         }
         // Nothing has stopped listening.
-        Command.run("rm", "-rf", a.folder().resolve("holdfast.conf").toString()).orThrow();
+        Command.run("rm", "-rf", a.directory().resolve("holdfast.conf").toString()).orThrow();
         agent.reload(config(a, 200, known));
         assertThat(agent.log()).contains("Configuration reloaded");
         return cost;

@@ -220,7 +220,7 @@ final class Attacker implements AutoCloseable {
 
     /** Has the agent read its configuration anew when that is something else, with garbage where it keeps its state. */
     void files(AgentProcess agent) {
-        String folder = agent.host().folder().toString();
+        String folder = agent.host().directory().toString();
         begin(() -> {
             for (String making : List.of(
                     "mkfifo holdfast.conf",

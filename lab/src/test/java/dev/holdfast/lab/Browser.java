@@ -56,7 +56,7 @@ final class Browser implements AutoCloseable {
 
     /** Starts one with an empty page. */
     static Browser start(Host host) {
-        return start(host.folder(), command -> host.start("chromium", command, List.of()));
+        return start(host.directory(), command -> host.start("chromium", command, List.of()));
     }
 
     /** The same on this machine itself, without a lab. */

@@ -43,7 +43,7 @@ class ClientsServedTest {
                         "sh",
                         "-c",
                         "curl -s -m 2 --noproxy '*' 'http://%s%sdb' | grep w2".formatted(VIP, WebPages.ASK));
-        lab.awaitSoleHolder(holder.host(), VIP, LIMIT);
+        lab.awaitSoleOwner(holder.host(), VIP, LIMIT);
         Await.until("the database through the proxy", LIMIT, served);
         Await.untilEqual("the problems", LIMIT, agents.getLast()::problems, List.of());
 

@@ -35,7 +35,7 @@ final class ContainerImage {
                 .replace(
                         "-v /var/run/docker.sock",
                         "-v " + URI.create(engine.url()).getPath())
-                .replace("-v /var/lib/holdfast", "-v " + engine.host().folder() + "/state");
+                .replace("-v /var/lib/holdfast", "-v " + engine.host().directory() + "/state");
     }
 
     static String documentedLine() {
@@ -50,7 +50,7 @@ final class ContainerImage {
         if (archive != null) {
             return;
         }
-        Path folder = engine.host().folder();
+        Path folder = engine.host().directory();
         ReadmeContainer.unpackBaseImage(ROOT);
         Command.run(LONG, List.of("env", "--chdir=" + ROOT, "sh", "-ec", """
                 ./mvnw --quiet -pl agent -am dependency:go-offline

@@ -114,7 +114,7 @@ class ContainerStoryTest {
                 "overlay",
                 "overlay",
                 "-o",
-                "lowerdir=" + host.folder() + "/bin:/usr/bin",
+                "lowerdir=" + host.directory() + "/bin:/usr/bin",
                 "/usr/bin");
     }
 
@@ -237,6 +237,6 @@ class ContainerStoryTest {
                         }
                     }));
         }
-        assertThat(cluster.lab().holders(VIP)).hasSize(1);
+        assertThat(cluster.lab().ownersOf(VIP)).hasSize(1);
     }
 }

@@ -87,7 +87,7 @@ class ContainerTest {
                 .contains(START, "sudo docker exec -it holdfast holdfast token")
                 .doesNotContain("sudo holdfast");
         on(first, "docker-compose up -d");
-        lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(first.host(), Router.VIP, SOON);
         for (Dockerd other : engines.subList(1, engines.size())) {
             assertThat(on(
                             other,
@@ -146,14 +146,14 @@ class ContainerTest {
         String started = state(a, "StartedAt");
         signalAgent(a, "KILL");
         Await.until("a new agent to be MASTER", SOON, () -> log(a).matches("(?s).*status 137.*Entering MASTER.*"));
-        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(a.host(), Router.VIP, SOON);
         assertThat(processes(a, "sleep 987")).contains(child);
         assertThat(state(a, "StartedAt")).isEqualTo(started);
 
         signalAgent(a, "STOP");
-        lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(b.host(), Router.VIP, SOON);
         Await.until("the watchdog", SOON, () -> log(a).contains("has not responded for 10 seconds"));
-        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(a.host(), Router.VIP, SOON);
         assertThat(processes(a, "sleep 987")).contains(child);
         assertThat(state(a, "StartedAt")).isEqualTo(started);
 
@@ -161,14 +161,14 @@ class ContainerTest {
         List<ProcessHandle> agent = processes(a, AGENT);
         a.docker("pause", "holdfast");
         long resumeAt = System.nanoTime() + Duration.ofSeconds(15).toNanos();
-        lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(b.host(), Router.VIP, SOON);
         Await.until("the watchdog timeout to pass", SOON, () -> System.nanoTime() - resumeAt > 0);
         a.docker("unpause", "holdfast");
-        lab.awaitSoleHolder(a.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(a.host(), Router.VIP, SOON);
         assertThat(processes(a, AGENT)).isEqualTo(agent);
 
         on(a, "docker-compose stop");
-        lab.awaitSoleHolder(b.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(b.host(), Router.VIP, SOON);
         assertThat(state(a, "ExitCode")).isEqualTo("0");
         assertThat(log(a)).contains("stopped (" + b.host().address() + " took over");
     }

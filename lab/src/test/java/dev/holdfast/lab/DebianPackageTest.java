@@ -69,7 +69,7 @@ class DebianPackageTest {
     }
 
     static String install(Debian debian, Path deb) throws IOException {
-        Path copy = debian.host().folder().resolve("debian/upper").resolve(deb.getFileName());
+        Path copy = debian.host().directory().resolve("debian/upper").resolve(deb.getFileName());
         if (!Files.exists(copy)) {
             Files.copy(deb, copy);
         }
@@ -192,7 +192,7 @@ class DebianPackageTest {
         systemctl(debian, "start");
 
         assertThat(debian.property(UNIT, "ActiveState")).isEqualTo("active");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleOwner(a, Router.VIP, SOON);
         await(debian, "StatusText", "VI_1 MASTER");
         Await.until(
                 "the hook to run",
@@ -231,7 +231,7 @@ class DebianPackageTest {
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(a));
         AgentProcess.start(b, Router.of(Mode.V3_FAST, 150).holdfast(b));
         systemctl(debian, "start");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleOwner(a, Router.VIP, SOON);
         String process = debian.property(UNIT, "MainPID");
 
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 999).holdfast(a));
@@ -246,11 +246,11 @@ class DebianPackageTest {
         assertThat(a.holds(Router.VIP)).isTrue();
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 100).holdfast(a));
         systemctl(debian, "reload");
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        lab.awaitSoleOwner(b, Router.VIP, SOON);
         await(debian, "StatusText", "VI_1 BACKUP");
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(a));
         systemctl(debian, "reload");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleOwner(a, Router.VIP, SOON);
         assertThat(debian.property(UNIT, "MainPID")).isEqualTo(process);
         assertThat(debian.property(UNIT, "ActiveState")).isEqualTo("active");
 
@@ -258,17 +258,17 @@ class DebianPackageTest {
                 .orThrow();
         await(debian, "NRestarts", "1");
         await(debian, "ActiveState", "active");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleOwner(a, Router.VIP, SOON);
 
         isStartedAgainWhateverEndsIt(debian);
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleOwner(a, Router.VIP, SOON);
 
         // A configuration that can't be used is said once, and not tried again.
         debian.write(CONFIG, "holdfast { no-such-key = 1 }\n");
         assertThat(debian.run("systemctl", "restart", UNIT).ok()).isFalse();
         await(debian, "ActiveState", "failed");
         assertThat(debian.property(UNIT, "ExecMainStatus")).isEqualTo("3");
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        lab.awaitSoleOwner(b, Router.VIP, SOON);
     }
 
     private static void isStartedAgainWhateverEndsIt(Debian debian) throws IOException {
@@ -305,10 +305,10 @@ class DebianPackageTest {
         debian.write(CONFIG, config);
         AgentProcess.start(b, Router.of(Mode.V2_MULTICAST, 100).holdfast(b));
         systemctl(debian, "start");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleOwner(a, Router.VIP, SOON);
         Probe probe = new Probe(client, Router.VIP, List.of(a, b));
         lab.closeWithLab(probe);
-        Await.until("a to answer", SOON, () -> probe.answering().equals(Optional.of("a")));
+        Await.until("a to answer", SOON, () -> probe.currentResponder().equals(Optional.of("a")));
         Instant start = Instant.now();
 
         install(debian, second);
@@ -317,13 +317,13 @@ class DebianPackageTest {
                         .out())
                 .isEqualTo("1.0.1");
         assertThat(debian.run("cat", CONFIG).out()).isEqualTo(config);
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        Await.until("a to answer again", SOON, () -> probe.answering().equals(Optional.of("a")));
+        lab.awaitSoleOwner(a, Router.VIP, SOON);
+        Await.until("a to answer again", SOON, () -> probe.currentResponder().equals(Optional.of("a")));
         assertThat(probe.longestGapSince(start).length()).isLessThan(PLANNED);
         assertThat(journal(debian)).contains("handed over");
 
         debian.run("dpkg", "--purge", "holdfast").orThrow();
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        lab.awaitSoleOwner(b, Router.VIP, SOON);
         assertThat(debian.run("ls", "-d", "/etc/holdfast", "/var/lib/holdfast", "/run/holdfast")
                         .out())
                 .isEmpty();
@@ -340,7 +340,7 @@ class DebianPackageTest {
         install(debian, first);
 
         assertThat(debian.run("cat", CONFIG).out()).isEqualTo(config);
-        lab.awaitSoleHolder(debian.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(debian.host(), Router.VIP, SOON);
     }
 
     @Test
@@ -351,7 +351,7 @@ class DebianPackageTest {
         install(debian, first);
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 100).holdfast(a));
         AgentProcess.start(b, Router.of(Mode.V3_FAST, 200).holdfast(b));
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        lab.awaitSoleOwner(b, Router.VIP, SOON);
         systemctl(debian, "disable");
         systemctl(debian, "start");
 
@@ -375,7 +375,7 @@ class DebianPackageTest {
         assertThat(debian.run("systemctl", "start", UNIT).ok()).isFalse();
 
         debian.run("mount", "-o", "remount,nr_inodes=1000", "/tmp").orThrow();
-        lab.awaitSoleHolder(debian.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(debian.host(), Router.VIP, SOON);
     }
 
     @ParameterizedTest
@@ -397,7 +397,7 @@ class DebianPackageTest {
                 authentication { type = hmac, keys { 1 { file = "/etc/holdfast/key" } } }
                 """, ""));
         systemctl(debian, "start");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleOwner(a, Router.VIP, SOON);
         String process = debian.property(UNIT, "MainPID");
         debian.run("sh", "-ec", damage).orThrow();
 
@@ -416,7 +416,7 @@ class DebianPackageTest {
         install(debian, first);
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 100).holdfast(a));
         AgentProcess.start(b, Router.of(Mode.V3_FAST, 200).holdfast(b));
-        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        lab.awaitSoleOwner(b, Router.VIP, SOON);
         systemctl(debian, "start");
         debian.write("/etc/systemd/system/holdfast.service.d/path.conf", "[Service]\nReadWritePaths=/srv/vip\n");
 
@@ -436,7 +436,7 @@ class DebianPackageTest {
                 dpkg --remove holdfast
                 systemd-run --service-type=notify /opt/holdfast/bin/holdfast run --run-dir /run/other
                 """).orThrow();
-        lab.awaitSoleHolder(debian.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(debian.host(), Router.VIP, SOON);
 
         assertThat(debian.run("dpkg", "--purge", "holdfast").orThrow().err())
                 .contains("a Holdfast agent is still running");
@@ -452,7 +452,7 @@ class DebianPackageTest {
         install(debian, first);
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(a));
         systemctl(debian, "start");
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        lab.awaitSoleOwner(a, Router.VIP, SOON);
         String process = debian.property(UNIT, "MainPID");
         VipWatch watch = lab.watch(Router.VIP);
         lab.closeWithLab(watch);
@@ -462,7 +462,7 @@ class DebianPackageTest {
 
         assertThat(debian.property(UNIT, "MainPID")).isNotEqualTo(process);
         Instant taken = watch.awaitTakenBy(a, start, SOON);
-        Instant left = watch.holdings().getFirst().to().orElseThrow();
+        Instant left = watch.ownerships().getFirst().to().orElseThrow();
         assertThat(Duration.between(left, taken)).isLessThan(Duration.ofSeconds(5));
     }
 }

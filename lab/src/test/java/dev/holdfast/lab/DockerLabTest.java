@@ -36,8 +36,8 @@ class DockerLabTest {
                 () -> sorted(Swarm.nodes(b), Swarm.Node::role),
                 List.of("manager", "manager"));
         assertThat(a.forceCalls()).isZero();
-        assertThat(a.changingCalls()).anySatisfy(call -> assertThat(call).endsWith("/services/create"));
-        assertThat(b.changingCalls()).noneMatch(call -> call.endsWith("/services/create"));
+        assertThat(a.mutatingCalls()).anySatisfy(call -> assertThat(call).endsWith("/services/create"));
+        assertThat(b.mutatingCalls()).noneMatch(call -> call.endsWith("/services/create"));
 
         b.pause();
         Await.until("a to lose its quorum", LIMIT, () -> Swarm.nodes(a).isEmpty());

@@ -39,7 +39,7 @@ class DoctorTest {
                 "-c",
                 config.toString(),
                 "--run-dir",
-                host.folder().resolve("run").toString());
+                host.directory().resolve("run").toString());
     }
 
     /** The names in brackets at the ends of the findings' first lines. */
@@ -254,7 +254,7 @@ class DoctorTest {
         Host b = lab.host("b");
         AgentProcess agentA = AgentProcess.start(a, config(a, 100, ""));
         AgentProcess agentB = AgentProcess.start(b, config(b, 100, ""));
-        Path config = b.folder().resolve("holdfast.conf");
+        Path config = b.directory().resolve("holdfast.conf");
         Await.until(
                 "one MASTER",
                 LIMIT,
@@ -262,7 +262,7 @@ class DoctorTest {
                         != agentB.vrrpState(Router.INSTANCE).equals("MASTER"));
         Await.untilEqual("the finding", LIMIT, () -> findings(doctor(b, config)), List.of("duplicate-priority"));
         agentB.reload(config(b, 90, ""));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Await.until("nothing to complain about", LIMIT, () -> doctor(b, config).ok());
 
         // One of them got another version: neither obeys the other, and each says why.

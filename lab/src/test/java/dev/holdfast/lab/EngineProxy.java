@@ -63,7 +63,7 @@ final class EngineProxy implements AutoCloseable {
 
     /** Starts one before an engine; ends with the lab. */
     static EngineProxy before(Dockerd engine, Lab lab) {
-        Path socket = engine.host().folder().resolve("proxy.sock");
+        Path socket = engine.host().directory().resolve("proxy.sock");
         try {
             ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
             server.bind(UnixDomainSocketAddress.of(socket));

@@ -1,6 +1,6 @@
 package dev.holdfast.lab;
 
-import dev.holdfast.lab.AgentProcess.Surroundings;
+import dev.holdfast.lab.AgentProcess.LaunchOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;
@@ -37,14 +37,14 @@ final class FakeClock {
     }
 
     /** For a host's agent; shows the right time at first. */
-    static Surroundings around(Host host) {
+    static LaunchOptions around(Host host) {
         set(host, Duration.ZERO);
-        return new Surroundings(
+        return new LaunchOptions(
                 List.of(),
                 List.of(
                         "LD_PRELOAD="
                                 + library().orElseThrow(() -> new LabException("the package faketime is missing")),
-                        "FAKETIME_TIMESTAMP_FILE=" + host.folder().resolve(FILE),
+                        "FAKETIME_TIMESTAMP_FILE=" + host.directory().resolve(FILE),
                         "FAKETIME_NO_CACHE=1",
                         "FAKETIME_DONT_FAKE_MONOTONIC=1",
                         // Otherwise timed waits of the JVM return at once, and again, and again.
@@ -58,7 +58,7 @@ final class FakeClock {
             Path next = host.write(FILE + ".new", "%+d\n".formatted(offset.toSeconds()));
             Files.move(
                     next,
-                    host.folder().resolve(FILE),
+                    host.directory().resolve(FILE),
                     StandardCopyOption.ATOMIC_MOVE,
                     StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {

@@ -6,7 +6,7 @@ import static dev.holdfast.lab.RouterPair.awaitLogged;
 import static dev.holdfast.lab.RouterPair.printed;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.lab.AgentProcess.Surroundings;
+import dev.holdfast.lab.AgentProcess.LaunchOptions;
 import dev.holdfast.lab.RouterPair.Program;
 import dev.holdfast.lab.RouterPair.Rival;
 import java.time.Duration;
@@ -204,7 +204,7 @@ enum Fault {
     },
     CLOCK_SET {
         @Override
-        Surroundings surroundings(Host host) {
+        LaunchOptions surroundings(Host host) {
             return FakeClock.around(host);
         }
 
@@ -233,7 +233,7 @@ enum Fault {
     },
     DISK_FULL {
         @Override
-        Surroundings surroundings(Host host) {
+        LaunchOptions surroundings(Host host) {
             return TinyDisk.around(host);
         }
 
@@ -317,8 +317,8 @@ enum Fault {
     abstract Instant inject(RouterPair routers);
 
     /** What the first one's agent needs for it. */
-    Surroundings surroundings(Host host) {
-        return Surroundings.USUAL;
+    LaunchOptions surroundings(Host host) {
+        return LaunchOptions.DEFAULT;
     }
 
     /** Whether this machine has what it takes. */

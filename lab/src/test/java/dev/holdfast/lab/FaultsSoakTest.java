@@ -1,6 +1,6 @@
 package dev.holdfast.lab;
 
-import dev.holdfast.lab.AgentProcess.Surroundings;
+import dev.holdfast.lab.AgentProcess.LaunchOptions;
 import dev.holdfast.lab.RouterPair.Program;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -64,14 +64,14 @@ class FaultsSoakTest {
     }
 
     /** All that any of the faults needs. */
-    private static Surroundings surroundings(Host host, List<Fault> faults) {
+    private static LaunchOptions surroundings(Host host, List<Fault> faults) {
         List<String> wrapper = new ArrayList<>();
         List<String> environment = new ArrayList<>();
         for (Fault fault : faults) {
-            Surroundings wanted = fault.surroundings(host);
+            LaunchOptions wanted = fault.surroundings(host);
             wrapper.addAll(wanted.wrapper());
             environment.addAll(wanted.environment());
         }
-        return new Surroundings(wrapper, environment);
+        return new LaunchOptions(wrapper, environment);
     }
 }

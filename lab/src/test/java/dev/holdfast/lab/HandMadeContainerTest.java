@@ -90,11 +90,11 @@ class HandMadeContainerTest {
                 old,
                 "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n virtual_ipaddress {\n " + VIP
                         + "/24\n }\n}\n");
-        lab.awaitSoleHolder(old, VIP, Await.LIMIT);
+        lab.awaitSoleOwner(old, VIP, Await.LIMIT);
         String line = ContainerImage.readmeLine(engine);
         on(engine, line);
         Await.until("the agent", Await.LIMIT, () -> holdfast(engine, "status").contains("[advertisements-unsigned]"));
-        assertThat(lab.holders(VIP)).containsExactly(old);
+        assertThat(lab.ownersOf(VIP)).containsExactly(old);
 
         old.link().cut();
         Await.until("the take-over", Await.LIMIT, () -> engine.host().holds(VIP));
@@ -105,7 +105,7 @@ class HandMadeContainerTest {
                 () -> on(engine, "docker logs holdfast 2>&1").contains("Entering MASTER"));
         old.link().restore();
 
-        lab.awaitSoleHolder(old, VIP, Await.LIMIT);
+        lab.awaitSoleOwner(old, VIP, Await.LIMIT);
         assertThat(on(engine, "docker logs holdfast 2>&1")).doesNotContain("error: ");
     }
 
@@ -115,7 +115,7 @@ class HandMadeContainerTest {
         String flags = " --privileged --network host -v $PWD/etc:/etc/holdfast holdfast ";
         on(engine, "docker run --rm" + flags + "init --yes --vip " + VIP);
         on(engine, "docker run -d --name holdfast" + flags);
-        lab.awaitSoleHolder(engine.host(), VIP, Await.LIMIT);
+        lab.awaitSoleOwner(engine.host(), VIP, Await.LIMIT);
 
         String warning = "Holdfast on a cannot recover the Swarm";
         awaitDoctor(engine, warning);
@@ -134,7 +134,7 @@ class HandMadeContainerTest {
         Dockerd a = engines.getFirst();
         Dockerd b = engines.getLast();
         on(a, ContainerImage.readmeLine(a).replace("always", "unless-stopped"));
-        lab.awaitSoleHolder(a.host(), VIP, Await.LIMIT);
+        lab.awaitSoleOwner(a.host(), VIP, Await.LIMIT);
 
         String line = ContainerImage.readmeLine(b);
         on(b, "sed -i s/secret/mistake/ holdfast.env");
@@ -160,7 +160,7 @@ class HandMadeContainerTest {
                 Await.LIMIT,
                 () -> !holdfast(a, "status").contains("container-limited"));
         assertThat(holdfast(a, "whatif --lose b")).contains(" and restarts Docker there.");
-        assertThat(lab.holders(VIP)).containsExactly(a.host());
+        assertThat(lab.ownersOf(VIP)).containsExactly(a.host());
 
         a.host()
                 .write(

@@ -65,7 +65,7 @@ class HandOverTest {
                         .awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
             case KEEPALIVED -> Keepalived.start(b, Router.tolerant(mode, LOW).keepalived(b));
         }
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Probe probe = new Probe(client, Router.VIP, List.of(a, b));
         lab.closeWithLab(probe);
         awaitAnswersOf(a, probe);
@@ -79,7 +79,7 @@ class HandOverTest {
         }
 
         awaitAnswersOf(b, probe);
-        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         Await.holdsFor("b holds the address", Duration.ofSeconds(1), () -> b.holds(Router.VIP));
         assertThat(probe.lostSince(asked)).as("questions without an answer").isLessThanOrEqualTo(LOST);
         switch (order) {
@@ -106,7 +106,7 @@ class HandOverTest {
         Host client = lab.host("client");
         AgentProcess master =
                 AgentProcess.start(a, Router.of(Mode.V3_FAST, HIGH).holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Probe probe = new Probe(client, Router.VIP, List.of(a));
         lab.closeWithLab(probe);
         awaitAnswersOf(a, probe);
@@ -125,7 +125,7 @@ class HandOverTest {
     void addressExpiresIfKilledDuringHandOver(Lab lab) {
         Host a = lab.host("a");
         AgentProcess master = AgentProcess.start(a, SLOW_TO_LEAVE.holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
 
         master.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         master.process().signal("TERM");
@@ -140,7 +140,7 @@ class HandOverTest {
     void secondSigtermEndsWaitForSuccessor(Lab lab) {
         Host a = lab.host("a");
         AgentProcess master = AgentProcess.start(a, SLOW_TO_LEAVE.holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
 
         master.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         master.process().signal("TERM");
@@ -153,6 +153,6 @@ class HandOverTest {
     }
 
     private static void awaitAnswersOf(Host host, Probe probe) {
-        Await.until("answers of " + host, LIMIT, () -> probe.answering().equals(Optional.of(host.name())));
+        Await.until("answers of " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
     }
 }

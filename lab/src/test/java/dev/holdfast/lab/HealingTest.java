@@ -51,18 +51,18 @@ class HealingTest {
         AgentProcess agentA = agent(engineA, 200, "");
         // Right in form and wrong for this host, as after copying a configuration: healing must wait for a better one.
         AgentProcess agentB = agent(engineB, 100, "advertise-address = \"10.77.0.99\"");
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agentA.awaitSwarmState("HAS_LEADER", LIMIT);
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);
         Await.until("a to lead", LIMIT, () -> Swarm.leads(engineA));
-        List<String> callsOfA = engineA.changingCalls();
-        List<String> callsOfB = engineB.changingCalls();
+        List<String> callsOfA = engineA.mutatingCalls();
+        List<String> callsOfB = engineB.mutatingCalls();
 
         a.link().cut();
         Await.until("b to hold the address", LIMIT, () -> b.holds(Router.VIP));
         agentB.awaitSwarmState("NO_LEADER", LIMIT);
         agentB.awaitRefusal("advertise-address-not-local", LIMIT);
-        assertThat(engineB.changingCalls()).isEqualTo(callsOfB);
+        assertThat(engineB.mutatingCalls()).isEqualTo(callsOfB);
         // The one that is cut off has lost its leader as well, still holds the address, and nobody answers it.
         agentA.awaitSwarmState("NO_LEADER", LIMIT);
         agentA.awaitRefusal("witness-unreachable", LIMIT);
@@ -77,7 +77,7 @@ class HealingTest {
         Await.untilEqual("force calls the agent counted", LIMIT, agentB::forceCalls, 1L);
         assertThat(engineB.forceCalls()).as("force calls the engine received").isOne();
 
-        assertThat(engineA.changingCalls()).isEqualTo(callsOfA);
+        assertThat(engineA.mutatingCalls()).isEqualTo(callsOfA);
         assertThat(agentA.forceCalls()).isZero();
         assertThat(agentA.swarmStateIs("NO_LEADER")).isTrue();
         assertThat(agentA.status().toString()).contains("witness-unreachable");
@@ -85,7 +85,7 @@ class HealingTest {
         // Back again it is MASTER at once, while its engine says "no leader" for up to 20 s: the moment for a second
         // force.
         a.link().restore();
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Await.until(
                 "a to be a reachable manager again",
                 LIMIT,
@@ -97,7 +97,7 @@ class HealingTest {
         assertThat(engineA.forceCalls() + engineB.forceCalls())
                 .as("force calls in all")
                 .isOne();
-        assertThat(engineA.changingCalls()).isEqualTo(callsOfA);
+        assertThat(engineA.mutatingCalls()).isEqualTo(callsOfA);
         Await.untilEqual("a's services", LIMIT, () -> Swarm.services(engineA), List.of("web"));
         // A container on each host finds both tasks by name and reaches them.
         String reachesBoth = """
@@ -132,7 +132,7 @@ class HealingTest {
 
         // On the way: what the third one is before it is a manager.
         AgentProcess agentC = joined.add(hosts.get(2), SwarmStatesTest.config(hosts.get(2), 50, third.url(), ""));
-        lab.awaitSoleHolder(hosts.get(2), Router.VIP, LIMIT);
+        lab.awaitSoleOwner(hosts.get(2), Router.VIP, LIMIT);
         agentC.awaitSwarmState("INACTIVE", LIMIT);
         agentC.awaitRefusal("not-in-swarm", LIMIT);
         Swarm.ofManagers(engines.subList(0, 2));
@@ -155,10 +155,10 @@ class HealingTest {
 
         AgentProcess agentB = agent(engines.get(1), 100, "");
         AgentProcess agentA = agent(first, 200, "");
-        lab.awaitSoleHolder(hosts.get(0), Router.VIP, LIMIT);
+        lab.awaitSoleOwner(hosts.get(0), Router.VIP, LIMIT);
         List<AgentProcess> agents = List.of(agentA, agentB, agentC);
         agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", LIMIT));
-        List<List<String>> calls = engines.stream().map(Dockerd::changingCalls).toList();
+        List<List<String>> calls = engines.stream().map(Dockerd::mutatingCalls).toList();
 
         hosts.get(0).link().cut();
         Await.until("b to hold the address", LIMIT, () -> hosts.get(1).holds(Router.VIP));
@@ -171,7 +171,7 @@ class HealingTest {
                 Duration.ofSeconds(10),
                 () -> engines.stream().allMatch(engine -> engine.forceCalls() == 0)
                         && agents.stream().allMatch(agent -> agent.forceCalls() == 0));
-        assertThat(engines.stream().map(Dockerd::changingCalls).toList())
+        assertThat(engines.stream().map(Dockerd::mutatingCalls).toList())
                 .as("no engine was told to change anything")
                 .isEqualTo(calls);
         Await.untilEqual("managers that b reaches", LIMIT, () -> SwarmCluster.reachableManagers(second), 2);
@@ -190,7 +190,7 @@ class HealingTest {
         AgentProcess worker = agent(engines.getLast(), 200, "");
         agent(engines.getFirst(), 150, "");
         agent(left, 100, "");
-        lab.awaitSoleHolder(engines.getLast().host(), Router.VIP, LIMIT);
+        lab.awaitSoleOwner(engines.getLast().host(), Router.VIP, LIMIT);
         Await.until(
                 "the forecast",
                 LIMIT,

@@ -44,7 +44,7 @@ class HistoryTest {
     void hostsAgreeOnHistoryAfterPowerLoss(Lab lab) {
         AgentCluster cluster = new AgentCluster();
         AgentProcess a = cluster.add(lab.host("a"), "");
-        lab.awaitSoleHolder(a.host(), AgentCluster.VIP, SOON);
+        lab.awaitSoleOwner(a.host(), AgentCluster.VIP, SOON);
         AgentProcess b = cluster.add(lab.host("b"), "");
         AgentProcess c = cluster.add(lab.host("c"), "");
         List<AgentProcess> all = List.of(a, b, c);

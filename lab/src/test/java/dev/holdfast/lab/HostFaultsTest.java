@@ -26,7 +26,7 @@ class HostFaultsTest {
                 .contains("eth9");
 
         Link late = a.attach("eth9", "10.77.0.55/24");
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
 
         late.remove();
@@ -34,7 +34,7 @@ class HostFaultsTest {
         assertThat(agent.process().isAlive()).isTrue();
 
         a.attach("eth9", "10.77.0.55/24");
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
     }
 
@@ -44,14 +44,14 @@ class HostFaultsTest {
         Host b = lab.host("b");
         AgentProcess agentA = AgentProcess.start(a, Router.of(Mode.V3_FAST, 200).holdfast(a));
         AgentProcess.start(b, Router.of(Mode.V3_FAST, 100).holdfast(b));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
 
         a.link().unplug();
-        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
 
         a.link().plug();
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agentA.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
     }
 
@@ -59,12 +59,12 @@ class HostFaultsTest {
     void followsInterfaceDownAndUp(Lab lab) {
         Host a = lab.host("a");
         AgentProcess agent = AgentProcess.start(a, Router.of(Mode.V3_FAST, 200).holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         a.exec("ip", "link", "set", "eth0", "down");
         agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         assertThat(a.holds(Router.VIP)).isFalse();
         a.exec("ip", "link", "set", "eth0", "up");
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
     }
 
     @Test
@@ -73,7 +73,7 @@ class HostFaultsTest {
         Host stranger = lab.host("stranger");
         VipWatch watch = lab.watch(Router.VIP);
         AgentProcess agent = AgentProcess.start(a, Router.of(Mode.V2_PASS, 200).holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
 
         Random random = new Random(20260101);
@@ -108,7 +108,7 @@ class HostFaultsTest {
                     .isPositive();
         }
         assertThat(agent.vrrpState(Router.INSTANCE)).isEqualTo("MASTER");
-        assertThat(watch.holdings()).hasSize(1);
+        assertThat(watch.ownerships()).hasSize(1);
         assertThat(agent.log().lines().count())
                 .as("refusals do not flood the log")
                 .isLessThan(300);
@@ -128,11 +128,11 @@ class HostFaultsTest {
                 AgentProcess.executable().toString(),
                 "run",
                 "-c",
-                a.folder().resolve("holdfast.conf").toString(),
+                a.directory().resolve("holdfast.conf").toString(),
                 "--run-dir",
-                a.folder().resolve("run").toString(),
+                a.directory().resolve("run").toString(),
                 "--state-dir",
-                a.folder().resolve("state").toString());
+                a.directory().resolve("state").toString());
         assertThat(unprivileged.awaitExit(LIMIT)).isOne();
         assertThat(unprivileged.log()).contains("CAP_NET_RAW").doesNotContain("\tat ");
     }
@@ -141,7 +141,7 @@ class HostFaultsTest {
     void namesMissingConfigurationFile(Lab lab) {
         Host a = lab.host("a");
         LabProcess process =
-                a.start("missing", AgentProcess.executable().toString(), "run", "-c", a.folder() + "/nowhere.conf");
+                a.start("missing", AgentProcess.executable().toString(), "run", "-c", a.directory() + "/nowhere.conf");
         assertThat(process.awaitExit(LIMIT)).isEqualTo(3);
         assertThat(process.log()).contains("nowhere.conf").doesNotContain("\tat ");
     }

@@ -172,8 +172,8 @@ class ImageTest {
     void honoursUsersLogbackXml() throws IOException {
         try (Lab lab = Lab.create("image")) {
             Host host = lab.host("node");
-            Path log = host.folder().resolve("mine.log");
-            Path xml = Files.writeString(host.folder().resolve("mine.xml"), """
+            Path log = host.directory().resolve("mine.log");
+            Path xml = Files.writeString(host.directory().resolve("mine.xml"), """
                     <configuration>
                       <appender name="FILE" class="ch.qos.logback.core.rolling.RollingFileAppender">
                         <file>%1$s</file>
@@ -188,7 +188,7 @@ class ImageTest {
             AgentProcess.start(
                     host,
                     Router.of(Router.Mode.V3_FAST, 200).holdfast(host),
-                    new AgentProcess.Surroundings(
+                    new AgentProcess.LaunchOptions(
                             List.of(), List.of("HOLDFAST_JAVA_OPTS=-Dlogback.configurationFile=" + xml)));
             await().atMost(Await.LIMIT)
                     .untilAsserted(() -> assertThat(log).content().contains("mine: (VI_1) Entering MASTER STATE"));
@@ -200,11 +200,11 @@ class ImageTest {
     void loadsMostClassesFromStartCache() throws IOException {
         try (Lab lab = Lab.create("image")) {
             Host host = lab.host("node");
-            Path loaded = host.folder().resolve("loaded");
+            Path loaded = host.directory().resolve("loaded");
             AgentProcess agent = AgentProcess.start(
                     host,
                     Router.of(Router.Mode.V3_FAST, 200).holdfast(host),
-                    new AgentProcess.Surroundings(
+                    new AgentProcess.LaunchOptions(
                             List.of(), List.of("HOLDFAST_JAVA_OPTS=-Xlog:class+load=info:file=" + loaded)));
             // Not by the metrics, which the training run leaves out.
             Await.until("MASTER", Await.LIMIT, () -> agent.stateFile().contains("VI_1 MASTER"));
@@ -247,7 +247,7 @@ class ImageTest {
             String line = Files.readString(Path.of("/proc/" + agent.process().pid() + "/cmdline"));
 
             assertThat(line.replace(IMAGE.toRealPath().toString(), "")
-                            .replace(host.folder().toString(), ""))
+                            .replace(host.directory().toString(), ""))
                     .contains("dev.holdfast.agent.Main")
                     .doesNotContain("docker", "keepalived", "prometheus", "http");
         }

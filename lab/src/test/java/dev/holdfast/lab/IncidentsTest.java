@@ -166,7 +166,7 @@ class IncidentsTest {
     void twoDeadDnsContainersAreUrgent(Lab lab) {
         AlertReceiver.start(lab.gateway(), lab, messages::add);
         List<Dockerd> engines = List.of(Dockerd.start(lab.host("a"), lab), Dockerd.start(lab.host("b"), lab));
-        engines.forEach(engine -> agents.add(joined.add(engine, AlertReceiver.KEYS)));
+        engines.forEach(engine -> agents.add(joined.add(engine, AlertReceiver.CONFIG)));
         awaitSetUp();
         assertQuiet(Duration.ofSeconds(15));
         agents.getFirst().command("address", "allow", Examples.ADDRESS);
@@ -186,7 +186,7 @@ class IncidentsTest {
         containers.forEach((engine, id) -> engine.docker("start", id));
         awaitResolved();
 
-        assertThat(messages).extracting(Message::urgent).containsExactly(true, false);
+        assertThat(messages).extracting(Message::critical).containsExactly(true, false);
         assertThat(messages.getFirst().title()).isEqualTo("No container is ready to serve VIP " + Examples.ADDRESS);
         assertThat(messages.getLast().text()).contains("Resolved", Examples.ADDRESS);
     }
@@ -194,7 +194,7 @@ class IncidentsTest {
     @Test
     void sendsOneMessageForStrayAdvertsFromManySenders(Lab lab) {
         AlertReceiver.start(lab.gateway(), lab, messages::add);
-        Stream.of("a", "b", "c").forEach(name -> agents.add(joined.add(lab.host(name), AlertReceiver.KEYS)));
+        Stream.of("a", "b", "c").forEach(name -> agents.add(joined.add(lab.host(name), AlertReceiver.CONFIG)));
         awaitSetUp();
         JsonNode instance = agents.getFirst().status().at("/instances/0");
         List<Runnable> senders = new ArrayList<>();
@@ -225,9 +225,9 @@ class IncidentsTest {
         first.docker("service", "rm", "web");
         Swarm.createWebService(first, "page", Swarm.AT_PORT_80_OF_EACH_HOST);
         for (Dockerd engine : cluster.engines()) {
-            agents.add(joined.add(engine, AlertReceiver.KEYS + "holdfast.swarm." + engine.restartSetting() + "\n"));
+            agents.add(joined.add(engine, AlertReceiver.CONFIG + "holdfast.swarm." + engine.restartSetting() + "\n"));
         }
-        lab.awaitSoleHolder(first.host(), AgentCluster.VIP, LIMIT);
+        lab.awaitSoleOwner(first.host(), AgentCluster.VIP, LIMIT);
         awaitSetUp();
         return cluster;
     }

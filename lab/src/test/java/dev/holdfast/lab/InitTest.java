@@ -21,7 +21,7 @@ class InitTest {
     private static final String FILE = "first.conf";
 
     private static Command.Output init(Host host, String vip, String... more) {
-        Path file = host.folder().resolve(FILE);
+        Path file = host.directory().resolve(FILE);
         List<String> command = new ArrayList<>(
                 List.of(AgentProcess.executable().toString(), "init", "--vip", vip, "--output", file.toString()));
         command.addAll(List.of(more));
@@ -43,7 +43,7 @@ class InitTest {
         Host b = lab.host("b");
         assertThat(init(a, Router.VIP).orThrow().out()).contains("holdfast join " + Router.VIP, "holdfast token");
         AgentProcess.start(a, a.read(FILE));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         // init recognises an agent by this port, which opens late on a busy machine.
         Await.until(
                 "the agents' port",
@@ -65,7 +65,7 @@ class InitTest {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Keepalived keepalived = Keepalived.start(a, Router.of(Mode.V2_PASS, 100).keepalived(a));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
 
         assertDone(init(b, Router.VIP));
         assertThat(b.exec("stat", "-c", "%a", FILE)).isEqualToIgnoringNewLines("600");
@@ -97,7 +97,7 @@ class InitTest {
         Host stranger = lab.host("c");
         Keepalived keepalived =
                 Keepalived.start(a, Router.of(Mode.V3_UNICAST, 100, b).keepalived(a));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
 
         assertRefused(init(stranger, Router.VIP), "address-taken");
         assertRefused(init(b, Router.VIP), "peers-unknown");
@@ -113,10 +113,10 @@ class InitTest {
                 LIMIT,
                 () -> agent.status().at("/instances/0/master/address").asText(),
                 a.address());
-        assertThat(lab.holders(Router.VIP)).containsExactly(a);
+        assertThat(lab.ownersOf(Router.VIP)).containsExactly(a);
         assertThat(agent.status().at("/instances/0/rejected")).isEmpty();
         keepalived.stop();
-        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
     }
 
     @Test

@@ -37,13 +37,13 @@ class JoinTest {
                 "sh",
                 "-c",
                 AgentProcess.executable() + " " + arguments + " --output "
-                        + host.folder().resolve(FILE));
+                        + host.directory().resolve(FILE));
     }
 
     private static AgentProcess init(Host host, String options, Lab lab) {
         holdfast(host, "init --vip " + Router.VIP + " " + options).orThrow();
         AgentProcess agent = start(host);
-        lab.awaitSoleHolder(host, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(host, Router.VIP, LIMIT);
         return agent;
     }
 
@@ -126,7 +126,7 @@ class JoinTest {
         assertThat(b.log()).doesNotContain("Entering MASTER");
         assertThat(a.log() + b.log() + a.status() + second.read(FILE)).doesNotContain(token.strip());
         a.terminate();
-        lab.awaitSoleHolder(second, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(second, Router.VIP, LIMIT);
     }
 
     @Test
@@ -197,7 +197,7 @@ class JoinTest {
         awaitCluster(a, b);
 
         a.command("maintenance", "on");
-        lab.awaitSoleHolder(b.host(), Router.VIP, LIMIT);
+        lab.awaitSoleOwner(b.host(), Router.VIP, LIMIT);
         a.command("reload");
         assertThat(a.vrrpState(Router.INSTANCE)).isEqualTo("FAULT");
         assertThat(b.command("status")).contains("to end maintenance mode").doesNotContain("warning", "error");
@@ -210,7 +210,7 @@ class JoinTest {
         a.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         a.command("maintenance", "off");
         b.command("maintenance", "on");
-        lab.awaitSoleHolder(a.host(), Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a.host(), Router.VIP, LIMIT);
     }
 
     @Test
@@ -311,7 +311,7 @@ class JoinTest {
     }
 
     private static AgentProcess startClone(AgentProcess original, Host host) {
-        original.host().exec("cp", "-a", "state", SECRET, host.folder().toString());
+        original.host().exec("cp", "-a", "state", SECRET, host.directory().toString());
         return AgentProcess.start(
                 host, original.host().read(FILE).replace(original.host().interfaceName(), host.interfaceName()));
     }
@@ -343,9 +343,9 @@ class JoinTest {
         Host host = lab.host("a");
         holdfast(host, "init --vip " + Router.VIP).orThrow();
         AgentProcess agent = AgentProcess.start(
-                host, host.read(FILE), new AgentProcess.Surroundings(List.of("unshare", "--mount"), List.of()));
-        lab.awaitSoleHolder(host, Router.VIP, LIMIT);
-        String state = host.folder().resolve("state").toString();
+                host, host.read(FILE), new AgentProcess.LaunchOptions(List.of("unshare", "--mount"), List.of()));
+        lab.awaitSoleOwner(host, Router.VIP, LIMIT);
+        String state = host.directory().resolve("state").toString();
         host.exec("nsenter", "--mount", "--target=" + agent.process().pid(), "mount", "-o", "bind,ro", state, state);
 
         assertThat(agent.tryCommand("maintenance", "on", "--force")
@@ -357,7 +357,7 @@ class JoinTest {
         Await.until("the address to go", LIMIT, () -> !host.holds(Router.VIP));
 
         assertThat(agent.tryCommand("maintenance", "off").orThrow().err()).isEmpty();
-        lab.awaitSoleHolder(host, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(host, Router.VIP, LIMIT);
     }
 
     @Test
@@ -391,7 +391,7 @@ class JoinTest {
         awaitCluster(a, b, c);
 
         a.terminate();
-        lab.awaitSoleHolder(b.host(), Router.VIP, LIMIT);
+        lab.awaitSoleOwner(b.host(), Router.VIP, LIMIT);
         assertAlwaysBackup(c);
         c.command("forget", "a");
         awaitCluster(b, c);
@@ -399,7 +399,7 @@ class JoinTest {
         // It was not gone after all.
         a.restart();
         awaitCluster(a, b, c);
-        Await.until("one holder", LIMIT, () -> lab.holders(Router.VIP).size() == 1);
+        Await.until("one holder", LIMIT, () -> lab.ownersOf(Router.VIP).size() == 1);
 
         // The first host's priorities still name both.
         c.terminate();
@@ -441,7 +441,7 @@ class JoinTest {
                 () -> b.status().path("problems").toString().contains("holdfast join"));
         join(second, a.host().address(), a.command("token")).orThrow();
         awaitCluster(a, b);
-        lab.awaitSoleHolder(a.host(), Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a.host(), Router.VIP, LIMIT);
     }
 
     @Test
@@ -452,7 +452,7 @@ class JoinTest {
         Host third = lab.host("c");
         Keepalived keepalived =
                 Keepalived.start(third, Router.of(Mode.V2_PASS, 200).keepalived(third));
-        lab.awaitSoleHolder(third, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(third, Router.VIP, LIMIT);
         AgentProcess a = AgentProcess.start(first, imported(first, 150));
         AgentProcess b = AgentProcess.start(second, imported(second, 100), FakeClock.around(second));
         FakeClock.set(second, Duration.ofDays(-400));
@@ -465,7 +465,7 @@ class JoinTest {
         assertThat(a.tryCommand("sign", "--yes").err()).contains("not-joined: " + third.address());
 
         keepalived.stop();
-        lab.awaitSoleHolder(first, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(first, Router.VIP, LIMIT);
         AgentProcess c = AgentProcess.start(third, imported(third, 50));
         join(third, Router.VIP, token).orThrow();
         awaitCluster(a, b, c);
@@ -481,7 +481,7 @@ class JoinTest {
         // Also after a restart, with nobody to ask.
         List.of(c, b, a).forEach(AgentProcess::terminate);
         a.restart();
-        lab.awaitSoleHolder(first, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(first, Router.VIP, LIMIT);
         assertStrangerLoses(a, Mode.V2_PASS, lab);
     }
 
@@ -500,11 +500,11 @@ class JoinTest {
         Await.until("signed adverts", LIMIT, () -> !b.status().toString().contains("advertisements-unsigned"));
 
         a.terminate();
-        lab.awaitSoleHolder(second, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(second, Router.VIP, LIMIT);
         first.exec("rm", "-r", "state");
         a.restart();
 
-        lab.awaitSoleHolder(first, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(first, Router.VIP, LIMIT);
         awaitCluster(a, b);
     }
 

@@ -43,23 +43,23 @@ class LabTest {
         VipWatch watch = lab.watch(VIP);
         Keepalived.start(a, keepalived(200));
         Keepalived.start(b, keepalived(100));
-        lab.awaitSoleHolder(a, VIP, SOON);
+        lab.awaitSoleOwner(a, VIP, SOON);
         Probe probe = new Probe(client, VIP, List.of(a, b));
         lab.closeWithLab(probe);
-        Await.until("answers from a", SOON, () -> probe.answering().equals(Optional.of("a")));
+        Await.until("answers from a", SOON, () -> probe.currentResponder().equals(Optional.of("a")));
 
         Instant beforeCut = Instant.now();
         Instant cut = a.link().cut();
         Instant taken = watch.awaitTakenBy(b, beforeCut, SOON);
-        Await.until("answers from b", SOON, () -> probe.answering().equals(Optional.of("b")));
+        Await.until("answers from b", SOON, () -> probe.currentResponder().equals(Optional.of("b")));
         // On a busy machine, a stall of the probe itself can be the longest gap.
         Probe.Gap gap = probe.gapsSince(beforeCut).stream()
                 .filter(each -> each.after().equals(Optional.of("b")))
                 .findFirst()
                 .orElseThrow();
         Instant answered = Instant.now();
-        assertThat(client.neighbour(VIP)).contains(b.mac());
-        assertThat(lab.holders(VIP)).containsExactly(a, b);
+        assertThat(client.neighbor(VIP)).contains(b.mac());
+        assertThat(lab.ownersOf(VIP)).containsExactly(a, b);
 
         // How long it takes depends on the machine; that all who measure it tell the same does not.
         Instant announced = Await.value(
@@ -78,7 +78,7 @@ class LabTest {
         assertThat(gap.to()).as("the first question that b answered").isBetween(announced, answered);
 
         Instant restored = a.link().restore();
-        lab.awaitSoleHolder(a, VIP, SOON);
+        lab.awaitSoleOwner(a, VIP, SOON);
         Duration overlap = watch.longestOverlapSince(restored);
         Instant heard = Await.value(
                 "an advert of a after mending",
@@ -115,7 +115,7 @@ class LabTest {
         lab.close();
         // It is dead; Java may hear of that a moment later.
         process.awaitExit(SOON);
-        assertThat(lab.folder()).doesNotExist();
+        assertThat(lab.directory()).doesNotExist();
         try (var namespaces = Files.list(Path.of("/run/netns"))) {
             assertThat(namespaces.map(path -> path.getFileName().toString()))
                     .noneMatch(name -> name.startsWith("hf-" + lab.id()));
@@ -126,7 +126,7 @@ class LabTest {
     @Test
     void removesLeftoversOfDeadLabsOnly(Lab living) throws IOException {
         Host host = living.host("a");
-        Path dead = Files.createDirectory(living.folder().resolveSibling("holdfast-lab-dead" + living.id()));
+        Path dead = Files.createDirectory(living.directory().resolveSibling("holdfast-lab-dead" + living.id()));
         // A process id that lives, with a start time that is not its own: the id was used again.
         Files.writeString(dead.resolve("owner"), ProcessHandle.current().pid() + " 1 test\n");
         Lab.create().close();

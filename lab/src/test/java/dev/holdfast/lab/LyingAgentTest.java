@@ -66,11 +66,11 @@ class LyingAgentTest {
                         AgentProcess.start(engine.host(), config(engine, priority(cluster, engine), SECRET, all)))
                 .toList();
         AgentProcess master = agents.get(2);
-        lab.awaitSoleHolder(survivor.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(survivor.host(), Router.VIP, SOON);
         Await.until("the task to run", SwarmTrial.RAFT, () -> !task(worker).isBlank());
         String task = task(worker);
         List<List<String>> calls =
-                cluster.engines().stream().map(Dockerd::changingCalls).toList();
+                cluster.engines().stream().map(Dockerd::mutatingCalls).toList();
 
         LyingAgent.start(
                 liar,
@@ -89,7 +89,7 @@ class LyingAgentTest {
                 "nobody to leave, nothing to be forced, and the task to run",
                 LONG_ENOUGH_TO_LEAVE,
                 () -> cluster.engines().stream()
-                                .map(Dockerd::changingCalls)
+                                .map(Dockerd::mutatingCalls)
                                 .toList()
                                 .equals(calls)
                         && task(worker).equals(task));

@@ -19,7 +19,7 @@ enum ManagerFault implements SwarmTrial.Scenario {
         void breakNode(SwarmTrial trial, Dockerd engine) {
             NodeCertificate certificate = NodeCertificate.of(engine);
             // Whoever does not know the new authority joins nobody that has it.
-            certificate.awaitKnown(engine.host().folder().resolve("state/memory.json"));
+            certificate.awaitKnown(engine.host().directory().resolve("state/memory.json"));
             engine.kill();
             certificate.expire();
         }

@@ -99,7 +99,7 @@ class MonitoringTest {
                                 .vrrpSection(host, "track { scripts = [healthy] }", """
                                 scripts.healthy { command = ["/usr/bin/test", "-e", "%s"], interval = 200ms, timeout = 2s, rise = 1, fall = 1 }
                                 """.formatted(healthy)),
-                        host.folder());
+                        host.directory());
     }
 
     @Test
@@ -112,7 +112,7 @@ class MonitoringTest {
         Path healthyB = b.write("healthy", "");
         AgentProcess agentA = AgentProcess.start(a, config(a, 200, healthyA));
         AgentProcess agentB = AgentProcess.start(b, config(b, 100, healthyB));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Prometheus prometheus = Prometheus.start(monitor, impatient(Files.readString(RULES)), List.of(a, b));
 
         Await.untilEqual(

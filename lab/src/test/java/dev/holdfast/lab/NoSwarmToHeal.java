@@ -17,7 +17,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
         @Override
         public void tell(SwarmTrial trial) {
             Dockerd engine = trial.manager(1);
-            Path tokens = engine.host().folder().resolve("state/join-tokens");
+            Path tokens = engine.host().directory().resolve("state/join-tokens");
             Await.until("the saved join tokens", Await.LIMIT, () -> Files.exists(tokens));
             engine.docker("swarm", "update", "--autolock");
             Await.until("the join tokens to be deleted", Await.LIMIT, () -> !Files.exists(tokens));
@@ -51,7 +51,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
                     .exec(
                             "rm",
                             survivor.host()
-                                    .folder()
+                                    .directory()
                                     .resolve("state/memory.json")
                                     .toString());
             trial.agent(survivor).restart();
@@ -213,14 +213,14 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
     }
 
     private static void leavesAlone(SwarmTrial trial, Dockerd engine, String state, String refusal) {
-        List<String> calls = engine.changingCalls();
+        List<String> calls = engine.mutatingCalls();
         long before = trial.cluster().forceCalls();
         trial.stopTracking(engine);
         trial.agent(engine).awaitSwarmState(state, Await.LIMIT);
         trial.agent(engine).awaitRefusal(refusal, Await.LIMIT);
         trial.waitOutHold();
         assertThat(trial.agent(engine).swarmStateIs(state)).as(state).isTrue();
-        assertThat(engine.changingCalls())
+        assertThat(engine.mutatingCalls())
                 .as("calls that could have changed something")
                 .isEqualTo(calls);
         assertThat(trial.cluster().forceCalls()).isEqualTo(before);

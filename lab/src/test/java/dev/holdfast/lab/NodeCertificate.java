@@ -23,7 +23,7 @@ final class NodeCertificate {
 
     /** Gives the Swarm of this engine the authority, and waits until the node has a certificate of it. */
     static NodeCertificate of(Dockerd engine) {
-        Path folder = engine.host().folder();
+        Path folder = engine.host().directory();
         Path file = engine.data().resolve("swarm/certificates/swarm-node.crt");
         shell(folder, """
                 openssl ecparam -name prime256v1 -genkey -noout -out ca.key &&

@@ -38,7 +38,7 @@ class OperatorTest {
         Swarm.createSecret(engineB, "password", "1234");
         AgentProcess agentA = agent(engines.getFirst(), 200, "");
         AgentProcess agentB = agent(engineB, 100, "");
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agentA.awaitSwarmState("HAS_LEADER", LIMIT);
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);
 
@@ -92,27 +92,27 @@ class OperatorTest {
         String follow = "\nholdfast.vrrp.instances.VI_1.track.swarm = on" + AgentCluster.PREEMPT;
         AgentProcess agentA = agent(engineA, 200, follow);
         AgentProcess agentB = agent(engineB, 100, follow);
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agentA.awaitSwarmState("HAS_LEADER", LIMIT);
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);
         String nodeA = engineA.get("/info").path("Swarm").path("NodeID").asText();
 
         Swarm.setAvailability(engineB, nodeA, "drain");
         agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
-        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         assertThat(agentA.command("status", "localhost"))
                 .contains("fault: swarm health", "swarm health: DOWN (node drained)");
         Swarm.setAvailability(engineB, nodeA, "active");
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
 
         // Docker is down on one host, and the other one's Swarm has lost its quorum: it must not be faulted for that.
         engineA.kill();
         agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
-        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         Await.until("b to lead a Swarm that works", LIMIT, () -> Swarm.leads(engineB));
         assertThat(engineB.forceCalls()).isOne();
         agentB.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
-        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
     }
 
     @Test

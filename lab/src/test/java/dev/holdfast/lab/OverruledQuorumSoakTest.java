@@ -68,7 +68,7 @@ class OverruledQuorumSoakTest {
                             "node " + tool.host().name() + " (changed)",
                             "service changed (changed)",
                             "service created (created)");
-            assertThat(Files.getPosixFilePermissions(tool.host().folder().resolve(KEPT)))
+            assertThat(Files.getPosixFilePermissions(tool.host().directory().resolve(KEPT)))
                     .isEqualTo(PosixFilePermissions.fromString("rw-------"));
             assertThat(agent.command("dropped", "changed")).contains(PASSWORD);
             assertThat(agent.command("dropped", "key")).contains("was not saved");
@@ -81,7 +81,7 @@ class OverruledQuorumSoakTest {
                         "the notice and the specs to be gone",
                         SOON,
                         () -> !each.status().toString().contains("still had a leader")
-                                && !Files.exists(engine.host().folder().resolve(KEPT)));
+                                && !Files.exists(engine.host().directory().resolve(KEPT)));
                 assertThat(each.log()
                                 + engine.host().read("state/memory.json")
                                 + engine.host().read("state/heal-journal.jsonl"))

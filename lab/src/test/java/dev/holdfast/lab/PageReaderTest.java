@@ -22,11 +22,11 @@ class PageReaderTest {
         "..xx, 2, 2",
         "...., 3, 3",
     })
-    void measuresGapBetweenConsecutivePages(String readings, int inAll, int longest) {
+    void measuresGapBetweenConsecutivePages(String readings, int total, int longest) {
         Outage outage = Outage.of(IntStream.range(0, readings.length())
                 .mapToObj(i -> new Reading(Instant.ofEpochSecond(i), readings.charAt(i) == 'x'))
                 .toList());
 
-        assertThat(outage).isEqualTo(new Outage(Duration.ofSeconds(inAll), Duration.ofSeconds(longest)));
+        assertThat(outage).isEqualTo(new Outage(Duration.ofSeconds(total), Duration.ofSeconds(longest)));
     }
 }

@@ -80,7 +80,7 @@ class PeersTest {
         AgentProcess agentA = AgentProcess.start(a, config(all, a, 200, secretIs(secret(a, "peers", ONE))));
         AgentProcess agentB = AgentProcess.start(b, config(all, b, 150, secretIs(secret(b, "peers", ONE))));
         AgentProcess agentC = AgentProcess.start(c, config(all, c, 100, secretIs(secret(c, "peers", TWO))));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
 
         awaitConnected(agentA, 1);
         awaitConnected(agentB, 1);

@@ -67,7 +67,7 @@ final class Prometheus {
                 "prometheus",
                 program("prometheus").toString(),
                 "--config.file=" + config,
-                "--storage.tsdb.path=" + host.folder().resolve("tsdb"),
+                "--storage.tsdb.path=" + host.directory().resolve("tsdb"),
                 "--web.listen-address=127.0.0.1:" + PORT,
                 "--log.level=warn");
         Prometheus prometheus = new Prometheus(host);
@@ -80,7 +80,7 @@ final class Prometheus {
 
     /** The samples that an expression has now, each with {@code metric} and {@code value}. */
     JsonNode query(String expression) {
-        Http.Answer answer = get("/api/v1/query?query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
+        Http.Response answer = get("/api/v1/query?query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
         try {
             JsonNode json = JSON.readTree(answer.body());
             if (!json.path("status").asText().equals("success")) {
@@ -119,12 +119,12 @@ final class Prometheus {
         }
     }
 
-    private Http.Answer get(String path) {
+    private Http.Response get(String path) {
         return host.call(() -> {
             try {
                 return Http.getLocal(PORT, path);
             } catch (IOException e) {
-                return new Http.Answer(0, "");
+                return new Http.Response(0, "");
             }
         });
     }

@@ -137,16 +137,16 @@ class RealPeersTest {
         Frr.VirtualRouter preferred = Router.of(Mode.V3_FAST, 200).frr();
         Frr frr = Frr.start(a, preferred);
         AgentProcess agent = AgentProcess.start(b, Router.of(Mode.V3_FAST, 100).holdfast(b));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agent.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
 
         frr.kill();
         agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         agent.process().awaitLine("is also in use by " + preferred.mac(), LIMIT);
-        assertThat(lab.holders(Router.VIP)).containsExactly(a, b);
+        assertThat(lab.ownersOf(Router.VIP)).containsExactly(a, b);
 
         Frr.start(a, preferred);
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agent.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
     }
 
@@ -155,7 +155,7 @@ class RealPeersTest {
         Host a = lab.host("a");
         Host b = lab.host("b");
         AgentProcess.start(a, Router.of(Mode.V2_PASS, 200).holdfast(a));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Frr frr = Frr.start(b, Router.of(Mode.V2_PASS, 100).frr());
         // The higher priority is there, and it does not hear it.
         frr.awaitState("Master", LIMIT);
@@ -205,12 +205,12 @@ class RealPeersTest {
 
         /** Waits until this one alone holds the address, and the client reaches it there. */
         void holdsAlone(Peer peer) {
-            lab.awaitSoleHolder(peer.host(), mode.vip(), LIMIT);
+            lab.awaitSoleOwner(peer.host(), mode.vip(), LIMIT);
             Await.until(
                     "the client to reach " + mode.vip() + " at " + peer,
                     LIMIT,
                     () -> client.succeeds("ping", "-c1", "-W1", mode.vip())
-                            && client.neighbour(mode.vip()).equals(Optional.of(peer.mac())));
+                            && client.neighbor(mode.vip()).equals(Optional.of(peer.mac())));
         }
 
         /** Watches for as long as the lowest would need to believe that nobody is there. */
@@ -219,7 +219,7 @@ class RealPeersTest {
             Await.holdsFor(
                     peer + " alone holds " + mode.vip(),
                     masterDown.plusMillis(500),
-                    () -> lab.holders(mode.vip()).equals(List.of(peer.host())));
+                    () -> lab.ownersOf(mode.vip()).equals(List.of(peer.host())));
         }
 
         void assertNoComplaint() {

@@ -136,7 +136,7 @@ class ReleaseTest {
                                     + Router.VIP);
             assertThat(host.run("holdfast", "doctor").out()).contains("[agent-not-running]");
             on(host, "systemctl start holdfast");
-            lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
+            lab.awaitSoleOwner(first.host(), Router.VIP, SOON);
         }
         Await.untilEqual(
                 "hosts in an ordinary user's status",
@@ -151,7 +151,7 @@ class ReleaseTest {
         Probe probe = new Probe(
                 lab.host("client"), Router.VIP, hosts.stream().map(Debian::host).toList());
         lab.closeWithLab(probe);
-        Await.until("an answer", SOON, () -> probe.answering().isPresent());
+        Await.until("an answer", SOON, () -> probe.currentResponder().isPresent());
         Instant upgrade = Instant.now();
 
         offer(NEW);
@@ -162,7 +162,7 @@ class ReleaseTest {
                     "the upgraded host to stand by",
                     SOON,
                     () -> on(host, "cat /run/holdfast/state").contains("BACKUP")
-                            && lab.holders(Router.VIP).size() == 1);
+                            && lab.ownersOf(Router.VIP).size() == 1);
         }
 
         assertThat(probe.longestGapSince(upgrade).length())
@@ -215,7 +215,7 @@ class ReleaseTest {
         on(host, upgrade + shell("cd site && ls rpm/*.rpm"));
         host.write(CONFIG, Router.of(Mode.V2_MULTICAST, 200).holdfast(host.host()));
         on(host, "systemctl start holdfast");
-        lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(host.host(), Router.VIP, SOON);
         offer(NEW);
         on(host, "mount --bind --read-only /usr/lib/holdfast /usr/lib/holdfast");
 
@@ -223,7 +223,7 @@ class ReleaseTest {
                         .err())
                 .contains("unpacking of archive failed");
 
-        lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(host.host(), Router.VIP, SOON);
         assertThat(on(host, "journalctl --unit holdfast")).containsSubsequence("Gone", "Starting holdfast ");
     }
 
@@ -252,7 +252,7 @@ class ReleaseTest {
         String config = Router.of(Mode.V2_MULTICAST, 200).holdfast(host.host());
         host.write(CONFIG, config);
         on(host, "systemctl is-enabled holdfast && systemctl start holdfast");
-        lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(host.host(), Router.VIP, SOON);
         String process = host.property("holdfast", "MainPID");
 
         on(host, INSTALL);
@@ -261,7 +261,7 @@ class ReleaseTest {
         offer(NEW);
         on(host, INSTALL);
 
-        lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(host.host(), Router.VIP, SOON);
         assertThat(host.property("holdfast", "MainPID")).isNotEqualTo(process);
         assertThat(on(host, "cat " + CONFIG)).isEqualTo(config);
         assertThat(on(host, "journalctl --unit holdfast"))
@@ -270,7 +270,7 @@ class ReleaseTest {
 
         on(host, remove);
 
-        lab.awaitSoleHolder(other, Router.VIP, SOON);
+        lab.awaitSoleOwner(other, Router.VIP, SOON);
         assertThat(on(host, "find /usr /etc/systemd -name '*holdfast*'")).isEmpty();
     }
 
@@ -291,7 +291,7 @@ class ReleaseTest {
 
         Command.Output installed = play(hosts, "-vvvv").orThrow();
 
-        lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(first.host(), Router.VIP, SOON);
         String token = on(first, "holdfast token").strip();
         assertThat(installed.out() + installed.err()).doesNotContain(token);
         for (Debian host : hosts) {
@@ -318,7 +318,7 @@ class ReleaseTest {
         Probe probe = new Probe(
                 lab.host("client"), Router.VIP, hosts.stream().map(Debian::host).toList());
         lab.closeWithLab(probe);
-        Await.until("an answer", SOON, () -> probe.answering().isPresent());
+        Await.until("an answer", SOON, () -> probe.currentResponder().isPresent());
         Instant began = Instant.now();
         assertThat(play(hosts, upgrade).orThrow().out()).containsPattern("(?s)(changed=1 .*){2}");
         hosts.forEach(host -> assertThat(on(host, "dpkg-query --show holdfast")).endsWith(NEW + "\n"));

@@ -3,7 +3,7 @@ package dev.holdfast.lab;
 import static dev.holdfast.lab.Await.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.lab.AgentProcess.Surroundings;
+import dev.holdfast.lab.AgentProcess.LaunchOptions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -50,7 +50,7 @@ final class RouterPair {
         private final @Nullable AgentProcess agent;
         private final @Nullable LabProcess other;
 
-        private Rival(Host host, Program program, int priority, Surroundings surroundings) {
+        private Rival(Host host, Program program, int priority, LaunchOptions surroundings) {
             this.host = host;
             this.priority = priority;
             if (program == Program.HOLDFAST) {
@@ -107,14 +107,14 @@ final class RouterPair {
     /** Starts both as usual and waits until the first holds both addresses. */
     static RouterPair start(Lab lab, Program first, Program second) {
         Host a = lab.host("a");
-        return start(lab, a, first, Surroundings.USUAL, second);
+        return start(lab, a, first, LaunchOptions.DEFAULT, second);
     }
 
     /** The same with a first one in other surroundings. */
-    static RouterPair start(Lab lab, Host a, Program first, Surroundings surroundings, Program second) {
+    static RouterPair start(Lab lab, Host a, Program first, LaunchOptions surroundings, Program second) {
         Host b = lab.host("b");
         RouterPair routers = new RouterPair(
-                lab, new Rival(a, first, HIGH, surroundings), new Rival(b, second, LOW, Surroundings.USUAL));
+                lab, new Rival(a, first, HIGH, surroundings), new Rival(b, second, LOW, LaunchOptions.DEFAULT));
         routers.awaitStable();
         return routers;
     }
@@ -172,7 +172,7 @@ final class RouterPair {
     /** Waits until exactly these hosts hold the address. */
     void awaitHolders(String vip, Set<Rival> expected) {
         Set<Host> hosts = hosts(expected);
-        Await.untilEqual("the holders of " + vip, LIMIT, () -> Set.copyOf(lab.holders(vip)), hosts);
+        Await.untilEqual("the holders of " + vip, LIMIT, () -> Set.copyOf(lab.ownersOf(vip)), hosts);
     }
 
     /** The same for both addresses. */
@@ -189,7 +189,7 @@ final class RouterPair {
         Set<Host> hosts = hosts(expected);
         Await.holdsFor("%s hold the addresses".formatted(hosts), time, () -> {
             for (String vip : VIPS) {
-                Set<Host> holders = Set.copyOf(lab.holders(vip));
+                Set<Host> holders = Set.copyOf(lab.ownersOf(vip));
                 if (!hosts.containsAll(holders)) {
                     return false;
                 }
@@ -206,8 +206,8 @@ final class RouterPair {
     }
 
     /** Who held an address, and when, so far. */
-    List<VipWatch.Holding> holdings(String vip) {
-        return Objects.requireNonNull(watches.get(vip)).holdings();
+    List<VipWatch.Ownership> ownerships(String vip) {
+        return Objects.requireNonNull(watches.get(vip)).ownerships();
     }
 
     private static Set<Host> hosts(Set<Rival> routers) {
@@ -238,7 +238,7 @@ final class RouterPair {
         Await.until("nothing to move any more", PEACE, this::staysStable);
         for (VipWatch watch : watches.values()) {
             assertThat(watch.longestOverlapSince(restored))
-                    .as("two holders after mending: %s", watch.holdings())
+                    .as("two holders after mending: %s", watch.ownerships())
                     .isLessThan(longestOverlap(restored));
         }
     }
@@ -269,7 +269,7 @@ final class RouterPair {
         }
         awaitHolders(Set.of(first));
         return watches.values().stream()
-                .flatMap(watch -> watch.holdings().stream())
+                .flatMap(watch -> watch.ownerships().stream())
                 .noneMatch(holding -> holding.from().isAfter(quiet)
                         || holding.to().filter(end -> end.isAfter(quiet)).isPresent());
     }
@@ -301,7 +301,7 @@ final class RouterPair {
     /** Nobody but the first has ever held an address since then, nor has it let go of one for longer than that. */
     void assertUnmovedSince(Instant since, Duration atMost) {
         for (VipWatch watch : watches.values()) {
-            List<VipWatch.Holding> holdings = watch.holdings().stream()
+            List<VipWatch.Ownership> holdings = watch.ownerships().stream()
                     .filter(holding ->
                             holding.to().filter(end -> end.isBefore(since)).isEmpty())
                     .toList();

@@ -44,7 +44,7 @@ class SeedConfigurationsTest {
         List<AgentProcess> left = new ArrayList<>(agents);
         while (!left.isEmpty()) {
             AgentProcess master = left.removeFirst();
-            lab.awaitSoleHolder(master.host(), vip, LIMIT);
+            lab.awaitSoleOwner(master.host(), vip, LIMIT);
             master.awaitVrrpState(instance, "MASTER", LIMIT);
             for (AgentProcess backup : left) {
                 backup.awaitVrrpState(instance, "BACKUP", LIMIT);
@@ -71,7 +71,7 @@ class SeedConfigurationsTest {
         for (int i = 0; i < 3; i++) {
             Host host = lab.host("q" + i, "wlan0", "192.168.37.1" + i + "/22");
             Path notify =
-                    host.writeScript("notify.sh", "#!/bin/sh\necho \"$1 $2 $3\" >> " + host.folder() + "/notified\n");
+                    host.writeScript("notify.sh", "#!/bin/sh\necho \"$1 $2 $3\" >> " + host.directory() + "/notified\n");
             agents.add(AgentProcess.startWithKeepalivedConf(
                     host,
                     replacing(
@@ -143,7 +143,7 @@ class SeedConfigurationsTest {
                     .formatted(host.equals(winner) ? 100 : 90, hook, hook);
             AgentProcess.startWithKeepalivedConf(
                     host, replacing("priority 100", lines).apply(seed("minimal.conf")));
-            lab.awaitSoleHolder(winner, "172.26.100.100", LIMIT);
+            lab.awaitSoleOwner(winner, "172.26.100.100", LIMIT);
         }
         hosts.getLast().link().cut();
         await().atMost(LIMIT).untilAsserted(() -> assertThat(provider).hasContent("ab"));
@@ -158,7 +158,7 @@ class SeedConfigurationsTest {
         for (int i = 0; i < 2; i++) {
             Host host = lab.host("ha" + i, "eth0", "192.0.2.1" + (i + 1) + "/24");
             Path script = host.writeScript("things", "#!/bin/sh\nexit 0\n");
-            Path notify = host.writeScript("notify", "#!/bin/sh\necho \"$@\" >> " + host.folder() + "/notified\n");
+            Path notify = host.writeScript("notify", "#!/bin/sh\necho \"$@\" >> " + host.directory() + "/notified\n");
             UnaryOperator<String> adapted = replacing(
                     "/usr/local/etc/keepalived_toggle.d/things", script.toString(),
                     "/usr/local/sbin/keepalived_notify", notify.toString());
@@ -196,7 +196,7 @@ class SeedConfigurationsTest {
                                     "unicast_src_ip 10.0.0.246", "unicast_src_ip " + addresses[i])
                             .apply(text)));
         }
-        lab.awaitSoleHolder(agents.getFirst().host(), "10.0.0.191", LIMIT);
+        lab.awaitSoleOwner(agents.getFirst().host(), "10.0.0.191", LIMIT);
         Files.delete(healthy.getFirst());
         agents.getFirst().awaitVrrpState("ServerCenter", "FAULT", LIMIT);
         assertThat(agents.getFirst().host().holds("10.0.0.191")).isFalse();

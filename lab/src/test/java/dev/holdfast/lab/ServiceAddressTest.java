@@ -37,7 +37,7 @@ class ServiceAddressTest {
         });
         first.process().awaitLine("nas.home.arpa resolves", LIMIT);
         awaitStatus(first, "sudo holdfast address allow " + ADDRESS);
-        assertThat(lab.holders(ADDRESS)).isEmpty();
+        assertThat(lab.ownersOf(ADDRESS)).isEmpty();
         assertThat(first.tryCommand("address", "allow", Lab.GATEWAY).err()).contains("address-in-use");
         assertThat(first.tryCommand("address", "allow", "10.77.0.255").err()).contains("other-network");
 
@@ -50,11 +50,11 @@ class ServiceAddressTest {
                 () -> second.metric("holdfast_service_vip_ready_hosts", "vip", ADDRESS, "service", "dns") == 2);
         a.docker("stop", Examples.awaitHealthy(a));
         awaitNameServer(b, client, lab);
-        assertThat(lab.holders(VIP)).containsExactly(a.host());
+        assertThat(lab.ownersOf(VIP)).containsExactly(a.host());
         assertThat(first.tryCommand("status").out()).contains(ADDRESS).doesNotContain("FAULT");
 
         first.command("address", "remove", ADDRESS);
-        Await.until("the address to go", LIMIT, () -> lab.holders(ADDRESS).isEmpty());
+        Await.until("the address to go", LIMIT, () -> lab.ownersOf(ADDRESS).isEmpty());
     }
 
     @ParameterizedTest
@@ -89,27 +89,27 @@ class ServiceAddressTest {
                     "sleep",
                     "1000");
             Examples.awaitHealthy(engine);
-            lab.awaitSoleHolder(a.host(), address, LIMIT);
+            lab.awaitSoleOwner(a.host(), address, LIMIT);
         }
         a.docker("kill", "-s", "HUP", "app");
         Await.holdsFor(
                 "a reload moves nothing",
                 Duration.ofSeconds(4),
-                () -> lab.holders(address).equals(List.of(a.host())));
+                () -> lab.ownersOf(address).equals(List.of(a.host())));
 
         a.docker("pause", "app");
-        lab.awaitSoleHolder(b.host(), address, WATCH);
+        lab.awaitSoleOwner(b.host(), address, WATCH);
         a.docker("unpause", "app");
         b.docker("exec", "app", "busybox", "touch", "/sick");
-        lab.awaitSoleHolder(a.host(), address, WATCH);
+        lab.awaitSoleOwner(a.host(), address, WATCH);
         b.docker("exec", "app", "busybox", "rm", "/sick");
         // It ignores the signal, like a program that takes long to stop.
         a.docker("kill", "-s", "USR1", "app");
-        lab.awaitSoleHolder(b.host(), address, WATCH);
+        lab.awaitSoleOwner(b.host(), address, WATCH);
     }
 
     private static void awaitNameServer(Dockerd engine, Host client, Lab lab) {
-        lab.awaitSoleHolder(engine.host(), ADDRESS, LIMIT);
+        lab.awaitSoleOwner(engine.host(), ADDRESS, LIMIT);
         assertThat(client.exec("busybox", "nslookup", "-type=a", "nas.home.arpa.", ADDRESS))
                 .contains("192.168.1.20");
         String container = Examples.awaitHealthy(engine);
@@ -166,15 +166,15 @@ class ServiceAddressTest {
         assertThat(site.client().page()).endsWith(" sees " + Lab.GATEWAY);
         assertThat(site.drain().failed()).isLessThanOrEqualTo(1);
 
-        Host deaf = site.holder().host();
+        Host deaf = site.owner().host();
         site.client().during(() -> deaf.exec("sysctl", "-w", "net.ipv4.ip_forward=0"));
-        assertThat(lab.holders(ADDRESS)).doesNotContain(deaf);
+        assertThat(lab.ownersOf(ADDRESS)).doesNotContain(deaf);
         deaf.exec("sysctl", "-w", "net.ipv4.ip_forward=1");
 
         site.loseQuorum();
-        Dockerd crashed = site.holder();
+        Dockerd crashed = site.owner();
         site.crash();
-        assertThat(site.holder()).isNotSameAs(crashed);
+        assertThat(site.owner()).isNotSameAs(crashed);
     }
 
     @Test
@@ -187,28 +187,28 @@ class ServiceAddressTest {
         AgentCluster joined = new AgentCluster();
         AgentProcess preferred = joined.add(manager, AgentCluster.PREEMPT);
         joined.add(cluster.workers().getFirst(), "");
-        lab.awaitSoleHolder(manager.host(), VIP, LIMIT);
+        lab.awaitSoleOwner(manager.host(), VIP, LIMIT);
 
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=0");
-        lab.awaitSoleHolder(worker, VIP, LIMIT);
+        lab.awaitSoleOwner(worker, VIP, LIMIT);
         awaitStatus(preferred, "port 80");
 
         // Its hand-over must not keep it from preempting once it has recovered.
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=1");
-        lab.awaitSoleHolder(manager.host(), VIP, LIMIT);
+        lab.awaitSoleOwner(manager.host(), VIP, LIMIT);
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=0");
-        lab.awaitSoleHolder(worker, VIP, LIMIT);
+        lab.awaitSoleOwner(worker, VIP, LIMIT);
 
         preferred.terminate();
         preferred.restart();
         Await.holdsFor("the address stays away", WATCH, () -> !preferred.log().contains("Entering MASTER"));
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=1");
-        lab.awaitSoleHolder(manager.host(), VIP, LIMIT);
+        lab.awaitSoleOwner(manager.host(), VIP, LIMIT);
 
         List.of(manager.host(), worker).forEach(host -> host.exec("sysctl", "-w", "net.ipv4.ip_forward=0"));
         Await.holdsFor(
                 "a port that is dead everywhere moves nothing",
                 WATCH,
-                () -> lab.holders(VIP).equals(List.of(manager.host())));
+                () -> lab.ownersOf(VIP).equals(List.of(manager.host())));
     }
 }

@@ -45,7 +45,7 @@ final class ServiceClient implements AutoCloseable {
         awaitAllManagers(cluster, cluster.managers().getFirst(), SwarmTrial.RAFT);
         ServiceClient client = new ServiceClient(cluster);
         cluster.lab().closeWithLab(client);
-        Await.until("the page through " + Router.VIP, SwarmTrial.SOON, client.reader::reads);
+        Await.until("the page through " + Router.VIP, SwarmTrial.SOON, client.reader::lastReadSucceeded);
         return client;
     }
 
@@ -97,13 +97,13 @@ final class ServiceClient implements AutoCloseable {
 
     /** How long it went without the page until now, in words. */
     String without() {
-        PageReader.Outage outage = reader.without(begun, Instant.now());
-        return outage.inAll().isZero()
+        PageReader.Outage outage = reader.outageBetween(begun, Instant.now());
+        return outage.total().isZero()
                 ? "0"
                 : String.format(
                         Locale.ROOT,
                         "%.1f, longest %.1f",
-                        outage.inAll().toMillis() / 1000.0,
+                        outage.total().toMillis() / 1000.0,
                         outage.longest().toMillis() / 1000.0);
     }
 

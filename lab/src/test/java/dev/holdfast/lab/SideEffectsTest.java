@@ -26,7 +26,7 @@ class SideEffectsTest {
                         "-c",
                         file.toString(),
                         "--run-dir",
-                        host.folder().resolve("run").toString())
+                        host.directory().resolve("run").toString())
                 .out()
                 .lines()
                 .dropWhile(line -> !line.endsWith("[" + code + "]"))
@@ -56,7 +56,7 @@ class SideEffectsTest {
                 () -> remedy(b, config, "advertisements-rewritten").orElse(null));
         List.of(a, b).forEach(host -> host.exec("sh", "-c", remedy.replace("sudo ", "")));
 
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
     }
 
     @Test
@@ -64,7 +64,7 @@ class SideEffectsTest {
         Host a = lab.host("a");
         String config = Router.tolerant(Mode.V3_FAST, 100).holdfast(a);
         AgentProcess.start(a, config);
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         a.exec(
                 "sh",
                 "-ec",
@@ -74,7 +74,7 @@ class SideEffectsTest {
 
         a.exec("sh", "-c", remedy(a, config, "vip-is-source").orElseThrow());
 
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         assertThat(a.run("ip", "route", "get", "10.77.0.99").out()).contains("src " + a.address() + " ");
         assertThat(remedy(a, config, "vip-is-source")).isEmpty();
     }

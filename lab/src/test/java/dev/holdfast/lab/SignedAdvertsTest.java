@@ -47,7 +47,7 @@ class SignedAdvertsTest {
         Host b = lab.host("b");
         AgentProcess master = agent(a, Mode.V3_FAST, 200, key(1, ONE));
         AgentProcess backup = agent(b, Mode.V3_FAST, 100, key(1, ONE));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         backup.awaitVrrpState("VI_1", "BACKUP", LIMIT);
 
         Host stranger = lab.host("stranger");
@@ -77,7 +77,7 @@ class SignedAdvertsTest {
         Host b = lab.host("b");
         AgentProcess master = agent(a, Mode.V3_FAST, 200, "type = none");
         AgentProcess backup = agent(b, Mode.V3_FAST, 100, "type = none");
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         backup.awaitVrrpState("VI_1", "BACKUP", LIMIT);
         double before = backup.metric("holdfast_vrrp_transitions_total");
 
@@ -107,8 +107,8 @@ class SignedAdvertsTest {
         Host a = lab.host("a");
         Host b = lab.host("b");
         AgentProcess first = agent(a, Mode.V3_FAST, 200, key(1, ONE));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
-        AgentProcess.Surroundings past = FakeClock.around(b);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
+        AgentProcess.LaunchOptions past = FakeClock.around(b);
         FakeClock.set(b, Duration.ofHours(-1));
         AgentProcess second = AgentProcess.start(b, config(b, Mode.V3_FAST, 100, key(1, ONE)), past);
         second.awaitVrrpState("VI_1", "BACKUP", LIMIT);
@@ -119,9 +119,9 @@ class SignedAdvertsTest {
         assertThat(second.log()).containsPattern("hmac_stale: the clock of .* is 3(599|600) s ahead of this host's");
 
         first.terminate();
-        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         first.restart();
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         FakeClock.set(b, Duration.ZERO);
         awaitHeard(second, 20);
 
@@ -157,11 +157,11 @@ class SignedAdvertsTest {
         Keepalived.start(b, keepalivedConf);
         AgentProcess last = AgentProcess.start(
                 c, Router.of(mode, 100, a, b).holdfast(c, "authentication { " + key(3, ONE) + " }", ""));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         last.awaitVrrpState("VI_1", "BACKUP", LIMIT);
 
         first.terminate();
-        lab.awaitSoleHolder(b, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         double heard = last.metric("holdfast_vrrp_advertisements_received_total");
         Await.until(
                 "adverts of keepalived",
@@ -171,7 +171,7 @@ class SignedAdvertsTest {
         assertThat(last.metric("holdfast_vrrp_rejected_total")).isZero();
         assertThat(last.metric("holdfast_vrrp_transitions_total", "to", "MASTER"))
                 .isZero();
-        assertThat(lab.holders(Router.VIP)).containsExactly(b);
+        assertThat(lab.ownersOf(Router.VIP)).containsExactly(b);
     }
 
     private static boolean keepalivedSigns() {

@@ -52,7 +52,7 @@ class StacksSoakTest {
             assertThat(starts).isNotEmptyFile();
             String tool = healer.docker("ps", "-a", "-f", "label=holdfast.kept", "--format", "{{.Names}}");
             assertThat(agent.log()).contains("docker rm -v " + tool);
-            healer.docker("cp", tool + ":/data/starts", healer.host().folder().toString());
+            healer.docker("cp", tool + ":/data/starts", healer.host().directory().toString());
             healer.docker("rm", "-v", tool);
             healer.docker("volume", "rm", volume);
             assertThat(starts).doesNotExist();
@@ -122,7 +122,7 @@ class StacksSoakTest {
 
     /** The engines, in their own mount namespaces, share a plain folder. The agents see a Gluster mount without a server there. */
     private static void mountNas(SwarmTrial trial) throws Exception {
-        Path nas = Files.createDirectory(trial.lab().folder().resolve("nas"));
+        Path nas = Files.createDirectory(trial.lab().directory().resolve("nas"));
         Command.run(
                         "sh",
                         "-c",
@@ -196,7 +196,7 @@ class StacksSoakTest {
                         SwarmTrial.RAFT,
                         "env",
                         "DOCKER_HOST=" + engine.url(),
-                        "NAS=" + trial.lab().folder().resolve("nas"),
+                        "NAS=" + trial.lab().directory().resolve("nas"),
                         "sh",
                         "-ec",
                         script);

@@ -156,7 +156,7 @@ class SwarmMatrixSoakTest {
                     () -> !preferred.host().holds(Router.VIP));
             preferred.host().exec("iptables", "-D", "OUTPUT", "1");
             trial.assertRecovered(Instant.now());
-            lab.awaitSoleHolder(preferred.host(), Router.VIP, SwarmTrial.RAFT);
+            lab.awaitSoleOwner(preferred.host(), Router.VIP, SwarmTrial.RAFT);
             trial.assertForces(1);
         });
     }
@@ -277,7 +277,7 @@ class SwarmMatrixSoakTest {
                     SwarmTrial.SOON,
                     () -> trial.agent(master).command("status", "localhost").contains("swarm health: UP"));
             master.pause();
-            lab.awaitSoleHolder(trial.manager(2).host(), Router.VIP, Duration.ofSeconds(70));
+            lab.awaitSoleOwner(trial.manager(2).host(), Router.VIP, Duration.ofSeconds(70));
             master.resume();
             trial.assertRecovered(Instant.now());
             trial.assertForces(0);

@@ -34,7 +34,7 @@ class SwarmStatesTest {
 
     private static void refusesToHeal(Lab lab, Host host, String dockerHost, String refusal) {
         AgentProcess agent = AgentProcess.start(host, config(host, 200, dockerHost, ""));
-        lab.awaitSoleHolder(host, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(host, Router.VIP, LIMIT);
         agent.awaitSwarmState("DOCKER_DOWN", LIMIT);
         agent.awaitRefusal(refusal, LIMIT);
         assertThat(agent.forceCalls()).isZero();
@@ -44,13 +44,13 @@ class SwarmStatesTest {
         assertThat(agent.log()).doesNotContain("\tat ");
         // Not at once: on a busy machine it may have slept for longer than its Master_Down, and then listens first.
         agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
-        lab.awaitSoleHolder(host, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(host, Router.VIP, LIMIT);
     }
 
     @Test
     void reportsMissingDockerAsDown(Lab lab) {
         Host a = lab.host("a");
-        refusesToHeal(lab, a, "unix://" + a.folder() + "/nowhere.sock", "docker-unavailable");
+        refusesToHeal(lab, a, "unix://" + a.directory() + "/nowhere.sock", "docker-unavailable");
     }
 
     @Test
@@ -62,7 +62,7 @@ class SwarmStatesTest {
 
     /** A socket file without a listener: what a killed engine leaves. */
     private static Path deadSocket(Host host) throws IOException {
-        Path socket = host.folder().resolve("dead.sock");
+        Path socket = host.directory().resolve("dead.sock");
         try (var server = java.nio.channels.ServerSocketChannel.open(java.net.StandardProtocolFamily.UNIX)) {
             server.bind(java.net.UnixDomainSocketAddress.of(socket));
         }
@@ -73,7 +73,7 @@ class SwarmStatesTest {
     @Test
     void reportsNonSocketPathAsDown(Lab lab) throws IOException {
         Host a = lab.host("a");
-        Path folder = Files.createDirectory(a.folder().resolve("folder.sock"));
+        Path folder = Files.createDirectory(a.directory().resolve("folder.sock"));
         refusesToHeal(lab, a, "unix://" + folder, "docker-unavailable");
     }
 
@@ -94,11 +94,11 @@ class SwarmStatesTest {
                 "-c",
                 a.write("holdfast.conf", config(a, 200, "unix://" + socket, "")).toString(),
                 "--run-dir",
-                a.folder().resolve("run").toString(),
+                a.directory().resolve("run").toString(),
                 "--state-dir",
-                a.folder().resolve("state").toString());
+                a.directory().resolve("state").toString());
         agent.awaitLine("socket-not-permitted", LIMIT);
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         assertThat(agent.log()).doesNotContain("\tat ");
     }
 }

@@ -201,7 +201,7 @@ final class SwarmTrial {
         AgentCluster joined = new AgentCluster();
         cluster.engines().forEach(engine -> agents.put(engine, joined.add(engine.host(), config(engine, ""))));
         Dockerd first = cluster.managers().getFirst();
-        lab.awaitSoleHolder(first.host(), Router.VIP, Await.LIMIT);
+        lab.awaitSoleOwner(first.host(), Router.VIP, Await.LIMIT);
         cluster.managers().forEach(engine -> agent(engine).awaitSwarmState("HAS_LEADER", Await.LIMIT));
     }
 
@@ -241,7 +241,7 @@ final class SwarmTrial {
     void shareLoadWith(Dockerd engine) {
         secondMaster = engine;
         cluster.engines().forEach(each -> configure(each, ""));
-        lab.awaitSoleHolder(engine.host(), SECOND_VIP, Await.LIMIT);
+        lab.awaitSoleOwner(engine.host(), SECOND_VIP, Await.LIMIT);
     }
 
     /** Gives a host another address in the place of its own. */

@@ -44,12 +44,12 @@ class SwitchFromKeepalivedTest {
         SwarmCluster swarm = SwarmCluster.start(lab, 3, 0);
         List<Debian> hosts = new ArrayList<>();
         for (Dockerd engine : swarm.managers()) {
-            hosts.add(withKeepalived(Debian.bootBeside(engine, lab, root), 100 - 10 * hosts.size()));
+            hosts.add(withKeepalived(Debian.bootWithDocker(engine, lab, root), 100 - 10 * hosts.size()));
         }
         Dockerd first = swarm.managers().get(0);
         Dockerd second = swarm.managers().get(1);
         Dockerd third = swarm.managers().get(2);
-        lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(first.host(), Router.VIP, SOON);
         for (Debian host : hosts.reversed()) {
             assertThat(init(host)).contains("forces a new Swarm cluster", "skips this hook", "echo (notify.sh:");
             // keepalived did run the hook.
@@ -61,17 +61,17 @@ class SwitchFromKeepalivedTest {
                     SOON,
                     () -> host.run("holdfast", "status", "localhost").out().contains("HAS_LEADER"));
         }
-        lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(first.host(), Router.VIP, SOON);
         assertThat(swarm.awaitAllManagers(SOON)).isEqualTo(first);
 
         first.host().link().unplug();
 
-        lab.awaitSoleHolder(second.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(second.host(), Router.VIP, SOON);
         SwarmCluster.awaitLeader(List.of(second, third), SOON);
         Await.holdsFor("no force", Duration.ofSeconds(30), () -> swarm.forceCalls() == 0);
         first.host().link().plug();
         swarm.awaitAllManagers(HEALED);
-        lab.awaitSoleHolder(first.host(), Router.VIP, HEALED);
+        lab.awaitSoleOwner(first.host(), Router.VIP, HEALED);
         assertThat(swarm.forceCalls()).isZero();
 
         // While every service runs, healing is in no hurry. So one runs only on the hosts that get lost.
@@ -85,7 +85,7 @@ class SwitchFromKeepalivedTest {
         first.host().link().unplug();
         second.host().link().unplug();
 
-        lab.awaitSoleHolder(third.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(third.host(), Router.VIP, SOON);
         try {
             Await.until("app to run on the last host", HEALED, () -> runsApp(third) && Swarm.leads(third));
         } catch (LabException e) {
@@ -102,7 +102,7 @@ class SwitchFromKeepalivedTest {
         Debian host = Debian.boot(lab.host("a"), lab, root);
         host.write("/etc/keepalived/keepalived.conf", conf(100).replaceFirst("notify \".*", ""));
         init(host);
-        lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(host.host(), Router.VIP, SOON);
 
         assertThat(host.run("holdfast", "status").out())
                 .contains("MASTER")
@@ -117,10 +117,10 @@ class SwitchFromKeepalivedTest {
     void tracksLaterSwarmWithoutEdit(Lab lab) throws IOException {
         Dockerd engine = Dockerd.start(lab.host("a"), lab);
         engine.stop();
-        Debian host = Debian.bootBeside(engine, lab, root);
+        Debian host = Debian.bootWithDocker(engine, lab, root);
         host.write("/etc/keepalived/keepalived.conf", conf(100).replaceFirst("notify \".*", ""));
         init(host);
-        lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
+        lab.awaitSoleOwner(host.host(), Router.VIP, SOON);
 
         engine.restart(lab);
         Swarm.ofManagers(List.of(engine));

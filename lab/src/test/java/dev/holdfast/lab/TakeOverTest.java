@@ -54,11 +54,11 @@ class TakeOverTest {
         run(first, a, Router.of(mode, HIGH, b));
         run(second, b, Router.of(mode, LOW, a));
 
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Await.until(
                 "the first advert of a", LIMIT, () -> sniffer.lastAdvertOf(a).isPresent());
         assertThat(client.succeeds("ping", "-c1", "-W2", Router.VIP)).isTrue();
-        assertThat(client.neighbour(Router.VIP)).contains(a.mac());
+        assertThat(client.neighbor(Router.VIP)).contains(a.mac());
         // With unicast, the advertisements of b only reach the wire if b has resolved a's address before the cut.
         assertThat(b.succeeds("ping", "-c1", "-W2", a.address())).isTrue();
 
@@ -68,7 +68,7 @@ class TakeOverTest {
         Await.until(
                 "the client to send to b",
                 LIMIT,
-                () -> client.neighbour(Router.VIP).equals(Optional.of(b.mac())));
+                () -> client.neighbor(Router.VIP).equals(Optional.of(b.mac())));
 
         // What was said before b's first word is in the records then, too.
         Await.until(
@@ -78,12 +78,12 @@ class TakeOverTest {
         assertThat(Duration.between(lastHeard, taken))
                 .as("from the last advert heard to the take-over")
                 .isBetween(masterDown.minusMillis(20), masterDown.plus(NOISE));
-        assertThat(lab.holders(Router.VIP)).as("a is cut off and cannot know").containsExactly(a, b);
+        assertThat(lab.ownersOf(Router.VIP)).as("a is cut off and cannot know").containsExactly(a, b);
 
         Instant restored = a.link().restore();
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         assertThat(watch.longestOverlapSince(restored))
-                .as("two holders after mending: %s", watch.holdings())
+                .as("two holders after mending: %s", watch.ownerships())
                 .isLessThan(Duration.ofMillis(mode.intervalMillis).plus(NOISE));
         if (first == Program.HOLDFAST && second == Program.HOLDFAST) {
             // A MASTER that never heard of its rival has no reason to announce again. Ours tells it when giving way;
@@ -91,7 +91,7 @@ class TakeOverTest {
             Await.until(
                     "the client to send to a",
                     LIMIT,
-                    () -> client.neighbour(Router.VIP).equals(Optional.of(a.mac())));
+                    () -> client.neighbor(Router.VIP).equals(Optional.of(a.mac())));
         }
         if (second == Program.HOLDFAST) {
             assertThat(sniffer.arps().stream()
@@ -111,20 +111,20 @@ class TakeOverTest {
         Host client = lab.host("client");
         run(Program.HOLDFAST, a, Router.of(Mode.V3_FAST, HIGH));
         run(Program.HOLDFAST, b, Router.of(Mode.V3_FAST, LOW));
-        lab.awaitSoleHolder(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Probe probe = new Probe(client, Router.VIP, List.of(a, b));
         lab.closeWithLab(probe);
 
         Random random = new Random(1);
         for (int round = 0; round < 6; round++) {
             a.link().cut();
-            Await.until("answers of b", LIMIT, () -> probe.answering().equals(Optional.of("b")));
+            Await.until("answers of b", LIMIT, () -> probe.currentResponder().equals(Optional.of("b")));
             // Adverts go out each 100 ms on both sides, and which of them is the first to get through is left to
             // chance.
             Duration anyPhase = Duration.ofMillis(100 + random.nextInt(100));
             Await.holdsFor("b holds the address", anyPhase, () -> b.holds(Router.VIP));
             Instant restored = a.link().restore();
-            Await.until("answers of a", LIMIT, () -> probe.answering().equals(Optional.of("a")));
+            Await.until("answers of a", LIMIT, () -> probe.currentResponder().equals(Optional.of("a")));
             // A client that nobody tells where the address is goes on asking the old host for more than 5 s.
             assertThat(probe.longestGapSince(restored).length())
                     .as("round %d: without an answer after mending", round)

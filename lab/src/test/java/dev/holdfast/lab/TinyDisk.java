@@ -1,6 +1,6 @@
 package dev.holdfast.lab;
 
-import dev.holdfast.lab.AgentProcess.Surroundings;
+import dev.holdfast.lab.AgentProcess.LaunchOptions;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -18,11 +18,11 @@ final class TinyDisk {
     private TinyDisk() {}
 
     /** Mounts them in a mount namespace of the agent's own; the kernel removes them with the process. */
-    static Surroundings around(Host host) {
-        String mounts = AgentProcess.folders(host).stream()
+    static LaunchOptions around(Host host) {
+        String mounts = AgentProcess.directories(host).stream()
                 .map(folder -> "mkdir -p %s && mount -t tmpfs -o size=256k tmpfs %s && ".formatted(folder, folder))
                 .collect(Collectors.joining());
-        return new Surroundings(
+        return new LaunchOptions(
                 List.of("unshare", "--mount", "--propagation", "private", "sh", "-c", mounts + "exec \"$@\"", "sh"),
                 List.of());
     }
@@ -34,7 +34,7 @@ final class TinyDisk {
 
     /** Leaves no room for anything. */
     static void fill(AgentProcess agent) {
-        for (Path folder : AgentProcess.folders(agent.host())) {
+        for (Path folder : AgentProcess.directories(agent.host())) {
             try (OutputStream out = Files.newOutputStream(seenBy(agent, folder.resolve(FILLER)))) {
                 byte[] page = new byte[PAGE];
                 while (true) {
@@ -51,7 +51,7 @@ final class TinyDisk {
     /** Undoes {@link #fill}. */
     static void free(AgentProcess agent) {
         try {
-            for (Path folder : AgentProcess.folders(agent.host())) {
+            for (Path folder : AgentProcess.directories(agent.host())) {
                 Files.delete(seenBy(agent, folder.resolve(FILLER)));
             }
         } catch (IOException e) {
@@ -62,7 +62,7 @@ final class TinyDisk {
     /** The agent's {@code state} file. */
     static String stateFile(AgentProcess agent) {
         try {
-            return Files.readString(seenBy(agent, agent.host().folder().resolve("run/state")), StandardCharsets.UTF_8);
+            return Files.readString(seenBy(agent, agent.host().directory().resolve("run/state")), StandardCharsets.UTF_8);
         } catch (IOException e) {
             return "";
         }

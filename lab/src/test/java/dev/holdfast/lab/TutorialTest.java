@@ -130,15 +130,15 @@ class TutorialTest {
     }
 
     private void bootHosts(Lab lab) throws IOException {
-        Path deb = DebianPackageTest.build("1.0.0", lab.folder());
+        Path deb = DebianPackageTest.build("1.0.0", lab.directory());
         for (int i = 0; i < 3; i++) {
             Host host = lab.host("cube0" + (i + 1), "eth0", "192.168.1." + (60 + i) + "/24");
             host.exec("ip", "route", "add", "default", "via", COMPUTER);
-            Debian debian = Debian.bootBeside(Dockerd.start(host, lab), lab, DebianRoot.of("trixie", "sudo"));
+            Debian debian = Debian.bootWithDocker(Dockerd.start(host, lab), lab, DebianRoot.of("trixie", "sudo"));
             // systemd has taken the name from the shared file system.
             debian.run("hostname", host.name()).orThrow();
             debian.write("/etc/hosts", "127.0.0.1 localhost " + host.name() + "\n" + COMPUTER + " ntfy.lan\n");
-            Files.copy(deb, host.folder().resolve("debian/upper").resolve(deb.getFileName()));
+            Files.copy(deb, host.directory().resolve("debian/upper").resolve(deb.getFileName()));
             hosts.put(host.name(), debian);
         }
     }

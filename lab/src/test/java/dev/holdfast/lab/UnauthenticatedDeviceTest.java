@@ -31,15 +31,15 @@ class UnauthenticatedDeviceTest {
                 .map(name -> joined.add(lab.host(name), "holdfast.swarm.enabled = false"))
                 .toList();
         Host a = agents.getFirst().host();
-        lab.awaitSoleHolder(a, Router.VIP, SwarmTrial.SOON);
+        lab.awaitSoleOwner(a, Router.VIP, SwarmTrial.SOON);
         VipWatch watch = lab.watch(Router.VIP);
 
         AtomicInteger asked = attack(lab, agents);
 
         agents.forEach(UnauthenticatedDeviceTest::assertNoWord);
         assertThat(asked).as("requests to its HTTP port").hasValue(0);
-        assertThat(lab.holders(Router.VIP)).containsExactly(a);
-        assertThat(watch.holdings()).hasSize(1);
+        assertThat(lab.ownersOf(Router.VIP)).containsExactly(a);
+        assertThat(watch.ownerships()).hasSize(1);
         assertThat(agents.getFirst().json("status", "--all", "--json").path("agents"))
                 .hasSize(2);
     }

@@ -38,7 +38,7 @@ class WhatIfOnHostsTest {
         Await.untilEqual(
                 "the holders of " + forecast,
                 LIMIT,
-                () -> lab.holders(Router.VIP).stream()
+                () -> lab.ownersOf(Router.VIP).stream()
                         .filter(host -> !lost.contains(host))
                         .map(Host::name)
                         .toList(),
@@ -60,7 +60,7 @@ class WhatIfOnHostsTest {
                                 + AgentCluster.sameSecret(host)))
                 .toList();
         for (int round = 0; round < 4; round++) {
-            lab.awaitSoleHolder(ranked.getFirst(), Router.VIP, LIMIT);
+            lab.awaitSoleOwner(ranked.getFirst(), Router.VIP, LIMIT);
             Await.untilEqual(
                     "hosts in view",
                     LIMIT,

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Measures everyday events in which an address must stay where it is, or leave a host that only looks healthy. */
-record AddressEvents() implements Figure {
+record AddressEvents() implements Benchmark {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
     @Override
@@ -34,7 +34,7 @@ record AddressEvents() implements Figure {
 
     @Override
     public List<Metric> metrics() {
-        Goal noWorse = new Goal.ShareOfTheirs(1);
+        Goal noWorse = new Goal.RatioToKeepalived(1);
         return List.of(
                 new Metric("recreated", "both containers recreated: longest wait", "ms", noWorse),
                 new Metric("check-broken", "health check broken everywhere: longest wait", "s", noWorse),
@@ -59,25 +59,25 @@ record AddressEvents() implements Figure {
             engines.forEach(Examples::awaitHealthy);
 
             Reading freeze = site.movesDuring(() -> {
-                for (int i = 0; i < plan.handOvers(); i++) {
-                    LabProcess router = site.routers().get(engines.indexOf(site.holder()));
+                for (int i = 0; i < plan.handovers(); i++) {
+                    LabProcess router = site.routers().get(engines.indexOf(site.owner()));
                     router.signalAll("STOP");
-                    pass(Duration.ofMillis(1500));
+                    sleep(Duration.ofMillis(1500));
                     router.signalAll("CONT");
-                    pass(Duration.ofSeconds(3));
+                    sleep(Duration.ofSeconds(3));
                 }
             });
             ShortRequests.Tally broken = site.client().during(() -> {
                 engines.forEach(engine -> engine.docker("exec", "app", "busybox", "touch", "/sick"));
-                pass(Duration.ofSeconds(20));
+                sleep(Duration.ofSeconds(20));
             });
             engines.forEach(engine -> engine.docker("exec", "app", "busybox", "rm", "/sick"));
             engines.forEach(Examples::awaitHealthy);
             ShortRequests.Tally recreated = site.client().during(() -> {
-                for (Dockerd engine : site.holder().equals(engines.getFirst()) ? engines : engines.reversed()) {
+                for (Dockerd engine : site.owner().equals(engines.getFirst()) ? engines : engines.reversed()) {
                     engine.docker("rm", "-f", "app");
                     runContainer(engine, "30s");
-                    pass(Duration.ofSeconds(10));
+                    sleep(Duration.ofSeconds(10));
                 }
             });
             return Map.of(
@@ -85,7 +85,7 @@ record AddressEvents() implements Figure {
                     // Without an outage, the milliseconds would only compare the machine's noise.
                     "check-broken",
                             Reading.of((double) Math.round(broken.longestGap().toMillis() / 1000.0))
-                                    .noting(describe(broken)),
+                                    .withNote(describe(broken)),
                     "recreated", Reading.of((double) recreated.longestGap().toMillis()));
         }
     }
@@ -114,29 +114,29 @@ record AddressEvents() implements Figure {
             Site site = Site.start(lab, cluster.gateway(), cluster.engines(), contender, AgentCluster.VIP);
             List<Double> gaps = new ArrayList<>();
             // An even number of moves brings the address back to the host with the highest priority.
-            for (int i = 0; i < 2 * plan.handOvers(); i++) {
-                Dockerd holder = site.holder();
-                web.exporterOnlyOn(holder);
+            for (int i = 0; i < 2 * plan.handovers(); i++) {
+                Dockerd owner = site.owner();
+                web.exporterOnlyOn(owner);
                 gaps.add((double) site.client()
-                        .during(() -> web.stopListening(holder))
+                        .during(() -> web.stopListening(owner))
                         .longestGap()
                         .toMillis());
-                web.listen(holder);
-                pass(Duration.ofSeconds(5));
+                web.listen(owner);
+                sleep(Duration.ofSeconds(5));
             }
             cluster.managers().getFirst().docker("service", "rm", "exporter");
-            Link cable = site.holder().host().link();
+            Link cable = site.owner().host().link();
             cable.unplug();
-            pass(Duration.ofSeconds(25));
+            sleep(Duration.ofSeconds(25));
             Reading returned = site.movesDuring(() -> {
                 cable.plug();
-                pass(Duration.ofSeconds(40));
+                sleep(Duration.ofSeconds(40));
             });
             return Map.of("dead-port", Reading.of(Percentiles.of(gaps, 50), gaps), "cable", returned);
         }
     }
 
-    private static void pass(Duration time) {
+    private static void sleep(Duration time) {
         Await.holdsFor("the event to run its course", time, () -> true);
     }
 
@@ -160,14 +160,14 @@ record AddressEvents() implements Figure {
                     routers.add(ServiceAddress.keepalived(engine.host(), routers.size(), address)
                             .process());
                 }
-                lab.awaitSoleHolder(engines.getFirst().host(), address, LIMIT);
+                lab.awaitSoleOwner(engines.getFirst().host(), address, LIMIT);
             }
             ShortRequests client = new ShortRequests(clientHost, address);
             lab.closeWithLab(client);
             return new Site(engines, routers, address, client);
         }
 
-        Dockerd holder() {
+        Dockerd owner() {
             return Await.value(
                     "a holder",
                     LIMIT,
@@ -178,12 +178,12 @@ record AddressEvents() implements Figure {
         }
 
         Reading movesDuring(Runnable event) {
-            long before = takeOvers();
+            long before = failovers();
             ShortRequests.Tally tally = client.during(event);
-            return Reading.of((double) (takeOvers() - before)).noting(describe(tally));
+            return Reading.of((double) (failovers() - before)).withNote(describe(tally));
         }
 
-        private long takeOvers() {
+        private long failovers() {
             return routers.stream()
                     .flatMap(router -> router.lines().stream())
                     .filter(line -> line.text().contains("Entering MASTER STATE"))

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /** How long a MASTER that was killed goes on holding the virtual address, which the other host has taken long since. */
-record AfterKill() implements Figure {
-    private static final Duration WATCHED = Duration.ofSeconds(12);
-    private static final Duration BETWEEN_LOOKS = Duration.ofMillis(20);
+record AfterKill() implements Benchmark {
+    private static final Duration OBSERVATION_TIME = Duration.ofSeconds(12);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     /** The shortest whole second not under Master_Down is 4 s; the kernel looks at lifetimes up to half a second late. */
     private static final double LIMIT_SECONDS = 4.5;
@@ -36,7 +36,7 @@ record AfterKill() implements Figure {
         for (int i = 0; i < plan.kills(); i++) {
             Optional<Double> gone = kill(contender);
             if (gone.isEmpty()) {
-                return Map.of("gone", Reading.never("still there after " + WATCHED.toSeconds() + " s"));
+                return Map.of("gone", Reading.never("still there after " + OBSERVATION_TIME.toSeconds() + " s"));
             }
             seconds.add(gone.get());
         }
@@ -51,15 +51,15 @@ record AfterKill() implements Figure {
             pair.launchLow();
             pair.awaitSettled();
             // Not a moment after it became MASTER, when a lifetime has just begun.
-            Pair.pass(Duration.ofSeconds(2));
+            Pair.sleep(Duration.ofSeconds(2));
             // The whole group: the death of its parent alone would have keepalived clean up.
             master.process().kill();
             long killed = System.nanoTime();
-            while (System.nanoTime() - killed < WATCHED.toNanos()) {
+            while (System.nanoTime() - killed < OBSERVATION_TIME.toNanos()) {
                 if (!dead.holds(RouterConfig.VIP)) {
                     return Optional.of((System.nanoTime() - killed) / 1e9);
                 }
-                Pair.pass(BETWEEN_LOOKS);
+                Pair.sleep(POLL_INTERVAL);
             }
             return Optional.empty();
         }

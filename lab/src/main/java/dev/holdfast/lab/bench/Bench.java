@@ -42,9 +42,9 @@ public final class Bench {
                 versions.put(contender, contender.version());
             }
             List<Failure> failures = new ArrayList<>();
-            List<Result> results = options.suite().figures().stream()
+            List<Result> results = options.suite().benchmarks().stream()
                     .filter(options::wants)
-                    .map(figure -> measure(figure, options.quick() ? Plan.QUICK : Plan.FULL, failures))
+                    .map(benchmark -> measure(benchmark, options.quick() ? Plan.QUICK : Plan.FULL, failures))
                     .toList();
             Report report = new Report(options.suite(), options.quick(), machine, Machine.load(), versions, results);
             System.out.print(Table.of(report));
@@ -58,38 +58,38 @@ public final class Bench {
         }
     }
 
-    private record Failure(Figure figure, Contender contender) {}
+    private record Failure(Benchmark benchmark, Contender contender) {}
 
-    private static Result measure(Figure figure, Plan plan, List<Failure> failures) {
+    private static Result measure(Benchmark benchmark, Plan plan, List<Failure> failures) {
         Map<Contender, Map<String, Reading>> readings = new EnumMap<>(Contender.class);
         for (Contender contender : Contender.values()) {
-            System.err.printf("bench: %s: %s (load %.2f)%n", contender.label(), figure.title(), Machine.load());
+            System.err.printf("bench: %s: %s (load %.2f)%n", contender.label(), benchmark.title(), Machine.load());
             try {
-                Map<String, Reading> measured = figure.measure(contender, plan);
+                Map<String, Reading> measured = benchmark.measure(contender, plan);
                 readings.put(
-                        contender, contender == Contender.HOLDFAST ? withBaseline(measured, figure, plan) : measured);
+                        contender, contender == Contender.HOLDFAST ? withBaseline(measured, benchmark, plan) : measured);
             } catch (LabException e) {
                 // One that cannot be measured must not cost the others.
                 System.err.println("bench: not measured: " + e.getMessage());
-                failures.add(new Failure(figure, contender));
+                failures.add(new Failure(benchmark, contender));
                 Reading none = Reading.none("not measured: " + firstLine(e));
-                readings.put(contender, figure.metrics().stream().collect(Collectors.toMap(Metric::key, _ -> none)));
+                readings.put(contender, benchmark.metrics().stream().collect(Collectors.toMap(Metric::key, _ -> none)));
             }
         }
-        return new Result(figure, readings);
+        return new Result(benchmark, readings);
     }
 
     /** Measures the build that {@code BASELINE} names too, if any, and notes its values and the ratios. */
-    private static Map<String, Reading> withBaseline(Map<String, Reading> ours, Figure figure, Plan plan) {
+    private static Map<String, Reading> withBaseline(Map<String, Reading> ours, Benchmark benchmark, Plan plan) {
         String baseline = System.getenv("BASELINE");
         if (baseline == null) {
             return ours;
         }
-        System.err.printf("bench: baseline: %s (load %.2f)%n", figure.title(), Machine.load());
+        System.err.printf("bench: baseline: %s (load %.2f)%n", benchmark.title(), Machine.load());
         String home = System.setProperty(HOME, baseline);
         try {
             Map<String, Reading> noted = new HashMap<>(ours);
-            figure.measure(Contender.HOLDFAST, plan)
+            benchmark.measure(Contender.HOLDFAST, plan)
                     .forEach(
                             (key, theirs) -> noted.computeIfPresent(key, (_, reading) -> reading.comparedWith(theirs)));
             return noted;

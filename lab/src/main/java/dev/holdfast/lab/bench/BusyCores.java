@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A busy loop on every core, as many as there are cores and at least two: nobody may take over because of that. */
-record BusyCores() implements Figure {
+record BusyCores() implements Benchmark {
     private static final int INTERVAL_MILLIS = 100;
 
     @Override
@@ -35,7 +35,7 @@ record BusyCores() implements Figure {
             pair.awaitSettled();
             Anomalies before = Anomalies.of(master, backup);
             List<LabProcess> loops = busyLoops(pair.low());
-            Pair.pass(plan.busy());
+            Pair.sleep(plan.busy());
             loops.forEach(LabProcess::close);
             Anomalies happened = Anomalies.of(master, backup).minus(before);
             return Map.of("taken", Reading.of(happened.taken()), "left", Reading.of(happened.left()));

@@ -23,15 +23,15 @@ sealed interface Goal {
     }
 
     /** Judges a value by itself or by that of keepalived. */
-    Verdict judge(OptionalDouble ours, OptionalDouble theirs);
+    Verdict evaluate(OptionalDouble ours, OptionalDouble theirs);
 
     /** For people. */
     String text();
 
     /** None: the metric informs. */
-    record Information() implements Goal {
+    record Informational() implements Goal {
         @Override
-        public Verdict judge(OptionalDouble ours, OptionalDouble theirs) {
+        public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
             return Verdict.NONE;
         }
 
@@ -44,7 +44,7 @@ sealed interface Goal {
     /** The limit itself is still good. */
     record AtMost(double limit) implements Goal {
         @Override
-        public Verdict judge(OptionalDouble ours, OptionalDouble theirs) {
+        public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
             return verdict(ours, limit);
         }
 
@@ -57,7 +57,7 @@ sealed interface Goal {
     /** Of what there should be much; the limit itself is good. */
     record AtLeast(double limit) implements Goal {
         @Override
-        public Verdict judge(OptionalDouble ours, OptionalDouble theirs) {
+        public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
             return ours.isEmpty() ? Verdict.UNKNOWN : ours.getAsDouble() >= limit ? Verdict.MET : Verdict.MISSED;
         }
 
@@ -70,7 +70,7 @@ sealed interface Goal {
     /** The limit itself is too much. */
     record Under(double limit) implements Goal {
         @Override
-        public Verdict judge(OptionalDouble ours, OptionalDouble theirs) {
+        public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
             return verdict(ours, Math.nextDown(limit));
         }
 
@@ -81,9 +81,9 @@ sealed interface Goal {
     }
 
     /** At most this share of keepalived's value. */
-    record ShareOfTheirs(double share) implements Goal {
+    record RatioToKeepalived(double share) implements Goal {
         @Override
-        public Verdict judge(OptionalDouble ours, OptionalDouble theirs) {
+        public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
             return theirs.isEmpty() ? Verdict.UNKNOWN : verdict(ours, theirs.getAsDouble() * share);
         }
 
@@ -94,9 +94,9 @@ sealed interface Goal {
     }
 
     /** At most this much above keepalived's value. */
-    record BeyondTheirs(double margin) implements Goal {
+    record MarginOverKeepalived(double margin) implements Goal {
         @Override
-        public Verdict judge(OptionalDouble ours, OptionalDouble theirs) {
+        public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
             return theirs.isEmpty() ? Verdict.UNKNOWN : verdict(ours, theirs.getAsDouble() + margin);
         }
 
@@ -109,9 +109,9 @@ sealed interface Goal {
     /** All of them: one missed is missed, whatever is unknown of the others. */
     record All(List<Goal> goals) implements Goal {
         @Override
-        public Verdict judge(OptionalDouble ours, OptionalDouble theirs) {
+        public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
             List<Verdict> verdicts =
-                    goals.stream().map(goal -> goal.judge(ours, theirs)).toList();
+                    goals.stream().map(goal -> goal.evaluate(ours, theirs)).toList();
             return verdicts.contains(Verdict.MISSED)
                     ? Verdict.MISSED
                     : verdicts.contains(Verdict.UNKNOWN) ? Verdict.UNKNOWN : Verdict.MET;

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 
 /** What the agent costs on a quiet day: the MASTER of three managers and some workers, set up by init and join. */
-record Idle(int hosts) implements Figure {
+record Idle(int hosts) implements Benchmark {
 
     /** After a start the agent looks more often. */
     private static final Duration QUICK_SETTLE = Duration.ofMinutes(2);
@@ -60,7 +60,7 @@ record Idle(int hosts) implements Figure {
                     .pid();
             // A host that has been scraped keeps more in memory.
             engine.host().exec("curl", "-s", "--noproxy", "*", "http://localhost:9651/metrics");
-            Pair.pass(plan.equals(Plan.QUICK) ? QUICK_SETTLE : SETTLE);
+            Pair.sleep(plan.equals(Plan.QUICK) ? QUICK_SETTLE : SETTLE);
             long before = engine.requests();
             Reading idle = watch(pid);
             Reading requests = Reading.of((double) (engine.requests() - before) / WATCH.toMinutes());
@@ -88,7 +88,7 @@ record Idle(int hosts) implements Figure {
 
     private static Reading watch(long pid) {
         Usage before = Usage.of(pid);
-        Pair.pass(WATCH);
+        Pair.sleep(WATCH);
         return Reading.of(Usage.of(pid).percentOfACoreSince(before, (double) WATCH.toSeconds()));
     }
 }

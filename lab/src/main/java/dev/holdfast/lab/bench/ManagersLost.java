@@ -30,7 +30,7 @@ import java.util.stream.DoubleStream;
  * @param managers how many the Swarm has
  * @param lost how many of them are cut off
  */
-record ManagersLost(int managers, int lost) implements Figure {
+record ManagersLost(int managers, int lost) implements Benchmark {
     private static final String VIP = AgentCluster.VIP;
     private static final Duration SETTLE_LIMIT = Duration.ofSeconds(30);
     private static final Duration LEADER_LIMIT = Duration.ofMinutes(3);
@@ -44,31 +44,31 @@ record ManagersLost(int managers, int lost) implements Figure {
     @Override
     public String title() {
         return "%d of %d managers cut off for at least %d s, with the leader, the MASTER and the service: a quorum %s"
-                .formatted(lost, managers, CUT.toSeconds(), quorumLives() ? "lives" : "is lost");
+                .formatted(lost, managers, CUT.toSeconds(), quorumSurvives() ? "lives" : "is lost");
     }
 
-    private boolean quorumLives() {
+    private boolean quorumSurvives() {
         return managers - lost > managers / 2;
     }
 
     /** How many forces it takes. */
-    private int needed() {
-        return quorumLives() ? 0 : 1;
+    private int neededForces() {
+        return quorumSurvives() ? 0 : 1;
     }
 
     @Override
     public List<Metric> metrics() {
         return List.of(
                 new Metric("wrongful-forces", "wrongful forces", "", new Goal.AtMost(0)),
-                new Metric("forces", "forces", "", new Goal.Information()),
-                new Metric("leader", "to a working leader", "s", new Goal.Information()),
+                new Metric("forces", "forces", "", new Goal.Informational()),
+                new Metric("leader", "to a working leader", "s", new Goal.Informational()),
                 new Metric("managers", "managers left in the end, least", "", new Goal.AtLeast(managers)),
                 new Metric("leaders", "leaders in the end, most", "", new Goal.AtMost(1)),
                 new Metric("things", "things lost of a service, secret, config, network", "", new Goal.AtMost(0)));
     }
 
     /** What one trial came to; the time in seconds, infinite if no leader came. */
-    private record Trial(int forces, double leader, int managers, int leaders, int things) {}
+    private record Trial(int forces, double leader, int managers, int leaders, int objects) {}
 
     @Override
     public Map<String, Reading> measure(Contender contender, Plan plan) {
@@ -78,16 +78,16 @@ record ManagersLost(int managers, int lost) implements Figure {
                 .formatted(trials.size(), plan.healWatch().toSeconds());
         Reading time = leader.stream().allMatch(seconds -> seconds.isInfinite())
                 ? Reading.never("not within " + LEADER_LIMIT.toSeconds() + " s")
-                : Reading.of(Percentiles.of(leader, 50), leader).noting("the median");
+                : Reading.of(Percentiles.of(leader, 50), leader).withNote("the median");
         return Map.of(
                 "wrongful-forces",
-                        Reading.of(sum(trials.stream().mapToDouble(trial -> Math.max(0, trial.forces() - needed()))))
-                                .noting(watched),
+                        Reading.of(sum(trials.stream().mapToDouble(trial -> Math.max(0, trial.forces() - neededForces()))))
+                                .withNote(watched),
                 "forces", Reading.of(sum(trials.stream().mapToDouble(Trial::forces))),
                 "leader", time,
                 "managers", Reading.of(least(trials.stream().mapToDouble(Trial::managers))),
                 "leaders", Reading.of(most(trials.stream().mapToDouble(Trial::leaders))),
-                "things", Reading.of(sum(trials.stream().mapToDouble(Trial::things))));
+                "things", Reading.of(sum(trials.stream().mapToDouble(Trial::objects))));
     }
 
     /** All at once, each in a lab of its own: nearly all of their time is waiting. */
@@ -116,14 +116,14 @@ record ManagersLost(int managers, int lost) implements Figure {
     }
 
     private static double least(DoubleStream values) {
-        return orNothing(values.min());
+        return orNaN(values.min());
     }
 
     private static double most(DoubleStream values) {
-        return orNothing(values.max());
+        return orNaN(values.max());
     }
 
-    private static double orNothing(OptionalDouble value) {
+    private static double orNaN(OptionalDouble value) {
         return value.orElse(Double.NaN);
     }
 
@@ -137,11 +137,11 @@ record ManagersLost(int managers, int lost) implements Figure {
             switch (contender) {
                 case HOLDFAST -> joined.add(engine, "").awaitSwarmState("HAS_LEADER", SETTLE_LIMIT);
                 case KEEPALIVED ->
-                    Keepalived.launchBeside(
+                    Keepalived.launchOnSwarmHost(
                             engine, 100 - 10 * cluster.managers().indexOf(engine), true);
             }
         }
-        lab.awaitSoleHolder(cluster.managers().getFirst().host(), VIP, SETTLE_LIMIT);
+        lab.awaitSoleOwner(cluster.managers().getFirst().host(), VIP, SETTLE_LIMIT);
         List<Dockerd> gone = cluster.managers().subList(0, lost);
         List<Dockerd> left = cluster.managers().subList(lost, managers);
         Instant cut = Instant.now();
@@ -154,9 +154,9 @@ record ManagersLost(int managers, int lost) implements Figure {
             leader = Double.POSITIVE_INFINITY;
         }
         Duration rest = CUT.minus(Duration.between(cut, Instant.now()));
-        Pair.pass(rest.isPositive() ? rest : Duration.ZERO);
+        Pair.sleep(rest.isPositive() ? rest : Duration.ZERO);
         gone.forEach(engine -> engine.host().link().restore());
-        Pair.pass(watch);
+        Pair.sleep(watch);
         List<Dockerd> leaders = SwarmCluster.leaders(cluster.managers());
         return new Trial(
                 (int) cluster.forceCalls(),
@@ -164,8 +164,8 @@ record ManagersLost(int managers, int lost) implements Figure {
                 leaders.stream().mapToInt(SwarmCluster::reachableManagers).max().orElse(0),
                 leaders.size(),
                 leaders.isEmpty()
-                        ? things(before)
-                        : things(before) - things(SwarmCluster.Contents.of(leaders.getFirst())));
+                        ? objects(before)
+                        : objects(before) - objects(SwarmCluster.Contents.of(leaders.getFirst())));
     }
 
     /** While every service runs, Holdfast gives the lost hosts ten minutes. Where the task lands must not be left to chance. */
@@ -190,7 +190,7 @@ record ManagersLost(int managers, int lost) implements Figure {
         }
     }
 
-    private static int things(SwarmCluster.Contents contents) {
+    private static int objects(SwarmCluster.Contents contents) {
         return contents.services().size()
                 + contents.secrets().size()
                 + contents.configs().size()

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 
 /** 255 virtual routers with 100 adverts a second each: wrong take-overs, and what it costs on both sides. */
-record ManyAdverts() implements Figure {
+record ManyAdverts() implements Benchmark {
     private static final int INSTANCES = 255;
     private static final int INTERVAL_MILLIS = 10;
     private static final Duration WARM_UP = Duration.ofSeconds(5);
@@ -30,10 +30,10 @@ record ManyAdverts() implements Figure {
         return List.of(
                 new Metric("taken", "wrong take-overs by the backup", "", new Goal.AtMost(0)),
                 new Metric("left", "times the master stood down", "", new Goal.AtMost(0)),
-                new Metric("cpu-master", "CPU of the master", "% of a core", new Goal.ShareOfTheirs(0.5)),
-                new Metric("cpu-backup", "CPU of the backup", "% of a core", new Goal.Information()),
-                new Metric("cpu-per-frame", "CPU of the master a frame", "us", new Goal.Information()),
-                new Metric("rate", "frames the master really sent", "/s", new Goal.Information()));
+                new Metric("cpu-master", "CPU of the master", "% of a core", new Goal.RatioToKeepalived(0.5)),
+                new Metric("cpu-backup", "CPU of the backup", "% of a core", new Goal.Informational()),
+                new Metric("cpu-per-frame", "CPU of the master a frame", "us", new Goal.Informational()),
+                new Metric("rate", "frames the master really sent", "/s", new Goal.Informational()));
     }
 
     @Override
@@ -44,13 +44,13 @@ record ManyAdverts() implements Figure {
             // Alone first: who may start together with whom is a figure of its own.
             pair.awaitSettled();
             Running backup = pair.launchLow();
-            Pair.pass(WARM_UP);
+            Pair.sleep(WARM_UP);
             Anomalies before = Anomalies.of(master, backup);
             Usage masterBefore = master.usage();
             Usage backupBefore = backup.usage();
             long sentBefore = framesSent(pair.high());
             long start = System.nanoTime();
-            Pair.pass(plan.load());
+            Pair.sleep(plan.load());
             double seconds = (System.nanoTime() - start) / 1e9;
             double cpuMaster = master.usage().percentOfACoreSince(masterBefore, seconds);
             double cpuBackup = backup.usage().percentOfACoreSince(backupBefore, seconds);
@@ -59,7 +59,7 @@ record ManyAdverts() implements Figure {
             return Map.of(
                     "taken", Reading.of(happened.taken()),
                     "left", Reading.of(happened.left()),
-                    "cpu-master", Reading.of(cpuMaster).noting(shortfall(rate)),
+                    "cpu-master", Reading.of(cpuMaster).withNote(shortfall(rate)),
                     "cpu-backup", Reading.of(cpuBackup),
                     "cpu-per-frame", Reading.of(cpuMaster / 100 * 1e6 / rate),
                     "rate", Reading.of(rate));

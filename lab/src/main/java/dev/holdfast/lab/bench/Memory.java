@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Resident memory with one virtual router. Holdfast is one of three managers, set up by init and join, and is in use. */
-record Memory() implements Figure {
+record Memory() implements Benchmark {
     private static final double LIMIT_MEGABYTES = 140;
     private static final Duration SCRAPE_INTERVAL = Duration.ofSeconds(15);
 
@@ -35,7 +35,7 @@ record Memory() implements Figure {
             if (contender != Contender.HOLDFAST) {
                 // keepalived allocates nothing more after its start.
                 Running router = contender.launch(lab.host("node"), RouterConfig.one(2, 1000, Pair.LOW));
-                Pair.pass(Plan.QUICK.memory());
+                Pair.sleep(Plan.QUICK.memory());
                 return read(router.process().pid(), Plan.QUICK.memory());
             }
             AgentProcess agent = firstOfThreeManagers(lab);
@@ -43,7 +43,7 @@ record Memory() implements Figure {
             while (Instant.now().isBefore(end)) {
                 agent.metrics();
                 agent.cluster();
-                Pair.pass(SCRAPE_INTERVAL);
+                Pair.sleep(SCRAPE_INTERVAL);
             }
             return read(agent.process().pid(), plan.memory());
         }
@@ -51,7 +51,7 @@ record Memory() implements Figure {
 
     private static Map<String, Reading> read(long pid, Duration age) {
         return Map.of(
-                "rss", Reading.of(Usage.of(pid).residentBytes() / 1e6).noting(age.toSeconds() + " s after the start"));
+                "rss", Reading.of(Usage.of(pid).residentBytes() / 1e6).withNote(age.toSeconds() + " s after the start"));
     }
 
     private static AgentProcess firstOfThreeManagers(Lab lab) {

@@ -42,7 +42,7 @@ record Options(Suite suite, boolean quick, Optional<Path> json, List<String> onl
             switch (option) {
                 case "--quick" -> quick = true;
                 case "--json" -> json = Optional.of(path(value(option, rest)));
-                case "--only" -> only = figures(suite, value(option, rest));
+                case "--only" -> only = benchmarks(suite, value(option, rest));
                 default -> throw new IllegalArgumentException("unknown: " + option);
             }
         }
@@ -66,20 +66,20 @@ record Options(Suite suite, boolean quick, Optional<Path> json, List<String> onl
     }
 
     private static String keys(Suite suite) {
-        return String.join(", ", suite.figures().stream().map(Figure::key).toList());
+        return String.join(", ", suite.benchmarks().stream().map(Benchmark::key).toList());
     }
 
-    private static List<String> figures(Suite suite, String text) {
+    private static List<String> benchmarks(Suite suite, String text) {
         List<String> wanted = List.of(text.split(",", -1));
         for (String key : wanted) {
-            if (suite.figures().stream().noneMatch(figure -> figure.key().equals(key))) {
+            if (suite.benchmarks().stream().noneMatch(benchmark -> benchmark.key().equals(key))) {
                 throw new IllegalArgumentException("bench " + suite.key() + " has no figure '" + key + "'");
             }
         }
         return wanted;
     }
 
-    boolean wants(Figure figure) {
-        return only.isEmpty() || only.contains(figure.key());
+    boolean wants(Benchmark benchmark) {
+        return only.isEmpty() || only.contains(benchmark.key());
     }
 }

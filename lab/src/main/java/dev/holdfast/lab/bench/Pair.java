@@ -74,7 +74,7 @@ final class Pair implements AutoCloseable {
     }
 
     /** Lets time go by: what is measured is what happens in it. */
-    static void pass(Duration time) {
+    static void sleep(Duration time) {
         try {
             Thread.sleep(time);
         } catch (InterruptedException e) {

@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * @param trials take-overs from one pair of processes
  * @param freshTrials take-overs that are the first ones of their processes
- * @param handOvers planned hand-overs
+ * @param handovers planned hand-overs
  * @param load how long many adverts are sent
  * @param busy how long the cores are kept busy
  * @param kills how often a MASTER is killed
@@ -20,7 +20,7 @@ import java.time.Duration;
 record Plan(
         int trials,
         int freshTrials,
-        int handOvers,
+        int handovers,
         Duration load,
         Duration busy,
         int kills,

@@ -29,7 +29,7 @@ record Reading(OptionalDouble value, String note, List<Double> samples) {
         return new Reading(OptionalDouble.of(value), "", samples);
     }
 
-    Reading noting(String remark) {
+    Reading withNote(String remark) {
         return new Reading(value, remark, samples);
     }
 
@@ -39,6 +39,6 @@ record Reading(OptionalDouble value, String note, List<Double> samples) {
         }
         double theirs = baseline.value.getAsDouble();
         String ratio = theirs > 0 ? ", ratio " + Numbers.text(value.getAsDouble() / theirs) : "";
-        return noting((note.isEmpty() ? "" : note + "; ") + "baseline " + Numbers.text(theirs) + ratio);
+        return withNote((note.isEmpty() ? "" : note + "; ") + "baseline " + Numbers.text(theirs) + ratio);
     }
 }

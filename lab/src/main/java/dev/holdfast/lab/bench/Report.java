@@ -41,8 +41,8 @@ record Report(
                 .put("load_after", loadAfter);
         ObjectNode versionsNode = root.putObject("versions");
         versions.forEach((contender, version) -> versionsNode.put(contender.label(), version));
-        ArrayNode figures = root.putArray("figures");
-        results.forEach(result -> figures.add(figure(result)));
+        ArrayNode benchmarks = root.putArray("figures");
+        results.forEach(result -> benchmarks.add(benchmark(result)));
         try {
             return JSON.writeValueAsString(root) + "\n";
         } catch (JsonProcessingException e) {
@@ -50,12 +50,12 @@ record Report(
         }
     }
 
-    private static ObjectNode figure(Result result) {
+    private static ObjectNode benchmark(Result result) {
         ObjectNode node = JSON.createObjectNode();
-        node.put("figure", result.figure().key());
-        node.put("title", result.figure().title());
+        node.put("figure", result.benchmark().key());
+        node.put("title", result.benchmark().title());
         ArrayNode metrics = node.putArray("metrics");
-        for (Metric metric : result.figure().metrics()) {
+        for (Metric metric : result.benchmark().metrics()) {
             ObjectNode line = metrics.addObject();
             line.put("metric", metric.key());
             line.put("label", metric.label());

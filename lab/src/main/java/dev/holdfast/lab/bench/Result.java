@@ -6,10 +6,10 @@ import java.util.OptionalDouble;
 /**
  * A figure with what was read.
  *
- * @param figure which
+ * @param benchmark which
  * @param readings by contender and metric key; nothing is missing
  */
-record Result(Figure figure, Map<Contender, Map<String, Reading>> readings) {
+record Result(Benchmark benchmark, Map<Contender, Map<String, Reading>> readings) {
     Reading reading(Contender contender, Metric metric) {
         return readings.getOrDefault(contender, Map.of()).getOrDefault(metric.key(), Reading.none("not measured"));
     }
@@ -28,7 +28,7 @@ record Result(Figure figure, Map<Contender, Map<String, Reading>> readings) {
 
     Goal.Verdict verdict(Metric metric) {
         return metric.goal()
-                .judge(
+                .evaluate(
                         reading(Contender.HOLDFAST, metric).value(),
                         reading(Contender.KEEPALIVED, metric).value());
     }

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** What a client of the nginx example sees when the container under the address goes away. */
-record ServiceAddress() implements Figure {
+record ServiceAddress() implements Benchmark {
     @Override
     public String key() {
         return "service-address";
@@ -33,7 +33,7 @@ record ServiceAddress() implements Figure {
     public List<Metric> metrics() {
         Goal rare = new Goal.AtMost(1);
         return List.of(
-                new Metric("crash-p50", "crash: served again, p50", "ms", new Goal.ShareOfTheirs(0.25)),
+                new Metric("crash-p50", "crash: served again, p50", "ms", new Goal.RatioToKeepalived(0.25)),
                 new Metric("crash-max", "crash: served again, max", "ms", new Goal.AtMost(1000)),
                 new Metric("update", "rolling update: failed of 10,000", "", rare),
                 new Metric("drain", "drain: failed of 10,000", "", rare),
@@ -48,8 +48,8 @@ record ServiceAddress() implements Figure {
             Supplier<ShortRequests.Tally> reboot =
                     contender == Contender.HOLDFAST ? startAgents(site) : startKeepalived(site);
             List<Double> gaps = new ArrayList<>();
-            for (int i = 0; i < plan.handOvers(); i++) {
-                site.awaitAllManagers();
+            for (int i = 0; i < plan.handovers(); i++) {
+                site.awaitHealthyContainers();
                 gaps.add((double) site.crash().longestGap().toMillis());
             }
             Map<String, Reading> readings = new HashMap<>();
@@ -70,7 +70,7 @@ record ServiceAddress() implements Figure {
         long failed = tallies.stream().mapToLong(ShortRequests.Tally::failed).sum();
         long all =
                 failed + tallies.stream().mapToLong(ShortRequests.Tally::served).sum();
-        return Reading.of(10_000.0 * failed / all).noting(failed + " of " + all);
+        return Reading.of(10_000.0 * failed / all).withNote(failed + " of " + all);
     }
 
     /** {@return how to reboot the hosts} */

@@ -5,7 +5,7 @@ import dev.holdfast.lab.shop.FailoverTool;
 import dev.holdfast.lab.shop.Orders;
 import dev.holdfast.lab.shop.ShopEvent;
 import dev.holdfast.lab.shop.ShopResult;
-import dev.holdfast.lab.shop.ShopTrial;
+import dev.holdfast.lab.shop.ShopScenario;
 import dev.holdfast.lab.shop.Store;
 import java.time.Duration;
 import java.util.Collections;
@@ -18,11 +18,11 @@ import java.util.function.Function;
  * The shop loses two of its three hosts, the MASTER among them, for the same time under each tool. Each figure has two lines, which
  * set the same run of Holdfast against keepalived alone and against keepalived with the script.
  */
-record ShopOutage(ShopEvent event) implements Figure {
+record ShopOutage(ShopEvent event) implements Benchmark {
     private static final Duration OUTAGE = Duration.ofMinutes(3);
 
     private static final List<FailoverTool> BASELINES = List.of(FailoverTool.KEEPALIVED, FailoverTool.SCRIPT);
-    private static final String SILENT = "a store did not answer in the end";
+    private static final String NO_RESPONSE = "a store did not answer in the end";
 
     private record Line(String key, String label, String unit, Goal goal, Function<ShopResult, Reading> reading) {
         Metric against(FailoverTool baseline) {
@@ -41,26 +41,26 @@ record ShopOutage(ShopEvent event) implements Figure {
                     "catalog",
                     "without the catalog",
                     "s",
-                    new Goal.Information(),
-                    result -> seconds(result.withoutCatalog())),
-            without(Store.REDIS),
-            without(Store.POSTGRES));
+                    new Goal.Informational(),
+                    result -> seconds(result.catalogOutage())),
+            outageOf(Store.REDIS),
+            outageOf(Store.POSTGRES));
 
     private static Reading lost(ShopResult result) {
         int lost = result.sum(Orders.Count::lost);
         if (result.stores().size() < Store.values().length) {
-            return lost == 0 ? Reading.none(SILENT) : Reading.of(lost).noting("at least: " + SILENT);
+            return lost == 0 ? Reading.none(NO_RESPONSE) : Reading.of(lost).withNote("at least: " + NO_RESPONSE);
         }
-        return Reading.of(lost).noting("of %d acknowledged".formatted(result.sum(Orders.Count::acknowledged)));
+        return Reading.of(lost).withNote("of %d acknowledged".formatted(result.sum(Orders.Count::acknowledged)));
     }
 
-    private static Line without(Store store) {
+    private static Line outageOf(Store store) {
         return new Line(
                 store.service(),
                 "without " + store.service(),
                 "s",
-                new Goal.Information(),
-                result -> seconds(result.without(store)));
+                new Goal.Informational(),
+                result -> seconds(result.outage(store)));
     }
 
     private static Reading seconds(Duration time) {
@@ -102,7 +102,7 @@ record ShopOutage(ShopEvent event) implements Figure {
 
     private ShopResult trial(FailoverTool tool) {
         try (Lab lab = Lab.create("bench")) {
-            return ShopTrial.run(lab, event, tool, OUTAGE);
+            return ShopScenario.run(lab, event, tool, OUTAGE);
         }
     }
 }

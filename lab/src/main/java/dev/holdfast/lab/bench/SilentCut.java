@@ -55,9 +55,9 @@ final class SilentCut {
     void awaitQuiet() {
         int from = sniffer.adverts().size();
         Await.until(master + " alone to send adverts", LIMIT, () -> {
-            List<Advert> heard = sniffer.advertsFrom(from);
-            return heard.size() >= QUIET_ADVERTS
-                    && heard.subList(heard.size() - QUIET_ADVERTS, heard.size()).stream()
+            List<Advert> received = sniffer.advertsFrom(from);
+            return received.size() >= QUIET_ADVERTS
+                    && received.subList(received.size() - QUIET_ADVERTS, received.size()).stream()
                             .allMatch(advert -> advert.source().equals(master.address()));
         });
     }
@@ -65,7 +65,7 @@ final class SilentCut {
     /** Cuts, waits for the take-over, mends and waits until the MASTER is back. */
     Trial run() {
         awaitQuiet();
-        Pair.pass(Duration.ofNanos(phases.nextLong(interval.toNanos())));
+        Pair.sleep(Duration.ofNanos(phases.nextLong(interval.toNanos())));
         int adverts = sniffer.adverts().size();
         int arps = sniffer.arps().size();
         master.link().cut();

@@ -23,7 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /** What a start and a status cost, on three managers of which only the first runs the proxy. A quarter of a core stands for a busy Raspberry Pi. */
-record SmallHost() implements Figure {
+record SmallHost() implements Benchmark {
     /** Longer than the delay of every alarm. */
     private static final Duration WATCH_AFTER_BOOT = Duration.ofSeconds(150);
 
@@ -58,7 +58,7 @@ record SmallHost() implements Figure {
 
     @Override
     public List<Metric> metrics() {
-        Goal none = new Goal.Information();
+        Goal none = new Goal.Informational();
         List<Metric> metrics = new ArrayList<>(List.of(
                 new Metric("listen", "processor time until the agents' port listens", "s", none),
                 new Metric("status", "processor time of holdfast status", "s", none)));
@@ -68,7 +68,7 @@ record SmallHost() implements Figure {
                     share.key("wait"),
                     share.label + ": clients wait",
                     "s",
-                    share == Share.HALF ? new Goal.BeyondTheirs(1) : none));
+                    share == Share.HALF ? new Goal.MarginOverKeepalived(1) : none));
         }
         metrics.add(new Metric("boot-messages", "a quarter core, all boot together: messages", "", new Goal.AtMost(0)));
         metrics.add(
@@ -159,16 +159,16 @@ record SmallHost() implements Figure {
                             seconds(client.during(() -> restart(agents.getFirst(), share))
                                     .longestGap()));
                     if (share == Share.ALL) {
-                        add("status", processorTimeOfStatus());
+                        add("status", cpuTimeOfStatus());
                     }
                 }
             }
             messages.clear();
             bootTogether(agents);
             // Whichever host takes the address first, it needs to move once at most: to the proxy.
-            long first = agents.stream().skip(1).anyMatch(agent -> takeOvers(agent) > 0) ? 2 : 1;
+            long first = agents.stream().skip(1).anyMatch(agent -> failovers(agent) > 0) ? 2 : 1;
             add("boot-moves", (double)
-                    (agents.stream().mapToLong(Site::takeOvers).sum() - first));
+                    (agents.stream().mapToLong(Site::failovers).sum() - first));
             add("boot-messages", messages.size());
             messages.forEach(title -> System.err.println("bench: message after the boot: " + title));
         }
@@ -192,13 +192,13 @@ record SmallHost() implements Figure {
             add(share.key("met"), seconds(Duration.between(started, met)));
         }
 
-        private double processorTimeOfStatus() {
+        private double cpuTimeOfStatus() {
             String times = proxy.exec(
                     "bash",
                     "-c",
                     "TIMEFORMAT='%U %S'; { time \"$0\" status --run-dir \"$1\" >/dev/null; } 2>&1",
                     AgentProcess.executable().toString(),
-                    AgentProcess.folders(proxy).getFirst().toString());
+                    AgentProcess.directories(proxy).getFirst().toString());
             return Stream.of(times.strip().replace(',', '.').split(" ", -1))
                     .mapToDouble(Double::parseDouble)
                     .sum();
@@ -210,17 +210,17 @@ record SmallHost() implements Figure {
             Await.until(
                     "the address to expire",
                     Await.LIMIT,
-                    () -> lab.holders(AgentCluster.VIP).isEmpty());
+                    () -> lab.ownersOf(AgentCluster.VIP).isEmpty());
             for (AgentProcess agent : agents) {
                 agent.relaunch();
                 limit(agent.host(), Share.QUARTER, agent.process());
             }
             swarm.managers().parallelStream().forEach(engine -> engine.relaunch(lab));
-            Pair.pass(WATCH_AFTER_BOOT);
-            lab.awaitSoleHolder(proxy, AgentCluster.VIP, Await.LIMIT);
+            Pair.sleep(WATCH_AFTER_BOOT);
+            lab.awaitSoleOwner(proxy, AgentCluster.VIP, Await.LIMIT);
         }
 
-        private static long takeOvers(AgentProcess agent) {
+        private static long failovers(AgentProcess agent) {
             return agent.process().lines().stream()
                     .filter(line -> line.text().contains("Entering MASTER STATE"))
                     .count();

@@ -9,10 +9,10 @@ import java.util.Map;
  *
  * @param intervalMillis the advertisement interval, of version 3
  */
-record StartTogether(int intervalMillis) implements Figure {
+record StartTogether(int intervalMillis) implements Benchmark {
     private static final int INSTANCES = 255;
     /** Looking at 255 addresses costs; not before they can be there. */
-    private static final Duration BEFORE_LOOKING = Duration.ofSeconds(4);
+    private static final Duration INITIAL_DELAY = Duration.ofSeconds(4);
 
     private static final Duration AFTER_SETTLING = Duration.ofSeconds(5);
 
@@ -37,9 +37,9 @@ record StartTogether(int intervalMillis) implements Figure {
         try (Pair pair = new Pair(contender, config)) {
             pair.launchHigh();
             Running low = pair.launchLow();
-            Pair.pass(BEFORE_LOOKING);
+            Pair.sleep(INITIAL_DELAY);
             pair.awaitSettled();
-            Pair.pass(AFTER_SETTLING);
+            Pair.sleep(AFTER_SETTLING);
             return Map.of("taken", Reading.of(low.timesEntered("MASTER")));
         }
     }

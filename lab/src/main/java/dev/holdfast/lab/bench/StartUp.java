@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /** From the start of the process to its first advert on the wire, as the owner of the address (priority 255). */
-record StartUp() implements Figure {
+record StartUp() implements Benchmark {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final double LIMIT_MILLIS = 1000;
 
@@ -29,7 +29,7 @@ record StartUp() implements Figure {
     public List<Metric> metrics() {
         return List.of(
                 new Metric("p50", "p50", "ms", new Goal.Under(LIMIT_MILLIS)),
-                new Metric("max", "max", "ms", new Goal.Information()));
+                new Metric("max", "max", "ms", new Goal.Informational()));
     }
 
     @Override

@@ -21,15 +21,15 @@ enum Suite {
     }
 
     /** What it measures, in the order of the table. */
-    List<Figure> figures() {
+    List<Benchmark> benchmarks() {
         return switch (this) {
             case VRRP ->
                 List.of(
-                        new TakeOver(100, false),
-                        new TakeOver(10, false),
-                        new TakeOver(100, true),
-                        new TakeOver(10, true),
-                        new HandOver(),
+                        new Failover(100, false),
+                        new Failover(10, false),
+                        new Failover(100, true),
+                        new Failover(10, true),
+                        new Handover(),
                         new ManyAdverts(),
                         new StartTogether(1000),
                         new StartTogether(100),

@@ -16,14 +16,14 @@ final class Table {
         rows.add(HEAD);
         List<String> notes = new ArrayList<>();
         for (Result result : report.results()) {
-            rows.add(List.of(result.figure().title()));
-            for (Metric metric : result.figure().metrics()) {
+            rows.add(List.of(result.benchmark().title()));
+            for (Metric metric : result.benchmark().metrics()) {
                 rows.add(row(result, metric));
                 for (Contender contender : Contender.values()) {
                     String note = result.reading(contender, metric).note();
                     if (!note.isEmpty()) {
                         notes.add("%s, %s, %s: %s"
-                                .formatted(result.figure().key(), metric.label(), contender.label(), note));
+                                .formatted(result.benchmark().key(), metric.label(), contender.label(), note));
                     }
                 }
             }

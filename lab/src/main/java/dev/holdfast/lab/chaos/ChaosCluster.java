@@ -168,7 +168,7 @@ final class ChaosCluster {
     }
 
     /** Takes the constraint of Redis out of the stack file. */
-    void untieRedis() {
+    void unpinRedis() {
         client.write("pins.yml", VERSION + "services: { redis: { deploy: { placement: { constraints: [] } } } }");
         redisIsPinned = false;
         redeploy();

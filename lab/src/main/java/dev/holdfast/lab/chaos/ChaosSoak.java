@@ -80,7 +80,7 @@ public final class ChaosSoak implements Callable<Integer> {
         List<List<Step>> episodes;
         try {
             episodes = recipes.isEmpty()
-                    ? draw()
+                    ? generateRecipes()
                     : recipes.stream().map(Step::parse).toList();
             checkMode(episodes);
         } catch (IllegalArgumentException e) {
@@ -115,7 +115,7 @@ public final class ChaosSoak implements Callable<Integer> {
                 : new NamespaceTestbed(lab, tool);
     }
 
-    private List<List<Step>> draw() {
+    private List<List<Step>> generateRecipes() {
         if (count < 1) {
             throw new IllegalArgumentException("--episodes takes a whole number from 1 on");
         }
@@ -130,7 +130,7 @@ public final class ChaosSoak implements Callable<Integer> {
         ChaosCluster cluster = new ChaosCluster(lab, createTestbed(lab), /* untidy= */ !tidy);
         Checker checker = new Checker(cluster);
         if (unpinned || tool == FailoverTool.HOLDFAST) {
-            cluster.untieRedis();
+            cluster.unpinRedis();
             if (!unpinned) {
                 cluster.pinAll();
             }
@@ -140,7 +140,7 @@ public final class ChaosSoak implements Callable<Integer> {
             cluster.leftovers.addJob();
         }
         System.out.printf(
-                "A new cluster with Docker %s, in %s%n", cluster.engine("h1").version(), lab.folder());
+                "A new cluster with Docker %s, in %s%n", cluster.engine("h1").version(), lab.directory());
         Nemesis nemesis = new Nemesis(cluster, checker);
         StringBuilder replay = new StringBuilder();
         for (int i = 0; i < episodes.size(); i++) {
@@ -152,7 +152,7 @@ public final class ChaosSoak implements Callable<Integer> {
             summary.add(episode, verdict, cluster.operationsSince(episode.begun(), ChaosCluster.HOSTS));
             System.out.printf(
                     "%-6s %2d: %s%n           %d s after the last step; out for%s%n",
-                    verdict.complaints().isEmpty() ? "ok" : "FAILED",
+                    verdict.violations().isEmpty() ? "ok" : "FAILED",
                     summary.episodes(),
                     Step.format(recipe),
                     verdict.recovery().toSeconds(),
@@ -162,8 +162,8 @@ public final class ChaosSoak implements Callable<Integer> {
                                             outage.getValue().toSeconds(),
                                             outage.getKey().service()))
                             .collect(Collectors.joining(",")));
-            if (!verdict.complaints().isEmpty()) {
-                verdict.complaints().forEach(complaint -> System.out.println("           " + complaint));
+            if (!verdict.violations().isEmpty()) {
+                verdict.violations().forEach(violation -> System.out.println("           " + violation));
                 System.out.println("To replay it, with the same options: ./dev soak chaos" + replay);
                 showFailedCluster(cluster);
                 if (hold) {

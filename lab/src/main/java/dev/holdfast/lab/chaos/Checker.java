@@ -58,7 +58,7 @@ final class Checker {
      */
     record Verdict(List<String> harm, List<String> faults, Duration recovery, Map<Store, Duration> outages) {
 
-        List<String> complaints() {
+        List<String> violations() {
             return Stream.concat(harm.stream(), faults.stream()).toList();
         }
     }
@@ -112,7 +112,7 @@ final class Checker {
         }
         faults.addAll(new Notifications(cluster.messages).findFalseResolutions(begun, this::persisted));
         Map<Store, Duration> outages = new EnumMap<>(Store.class);
-        orders.forEach((store, written) -> outages.put(store, written.without(cluster.client, begun)));
+        orders.forEach((store, written) -> outages.put(store, written.outageSince(cluster.client, begun)));
         return new Verdict(findHarm(begun), faults, lastStep.until(lastFaulty), outages);
     }
 

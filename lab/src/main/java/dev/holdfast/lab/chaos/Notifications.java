@@ -21,7 +21,7 @@ record Notifications(List<Delivery> deliveries) {
         Set<String> open = new TreeSet<>();
         for (Delivery delivery : deliveries) {
             delivery.message().resolved().forEach(open::remove);
-            if (delivery.message().urgent()) {
+            if (delivery.message().critical()) {
                 open.addAll(delivery.message().firing());
             }
         }

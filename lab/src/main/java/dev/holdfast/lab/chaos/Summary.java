@@ -34,7 +34,7 @@ final class Summary {
     }
 
     private Stream<Checker.Verdict> passed() {
-        return verdicts.stream().filter(verdict -> verdict.complaints().isEmpty());
+        return verdicts.stream().filter(verdict -> verdict.violations().isEmpty());
     }
 
     String format() {

@@ -37,9 +37,9 @@ public final class Demo {
             return 2;
         }
         try (Lab lab = Lab.create(PURPOSE)) {
-            Story story = tell(lab);
+            Story story = play(lab);
             if (arguments.contains("--keep")) {
-                story.howToLookAround();
+                story.printAccessInstructions();
                 // Until Ctrl-C or --clean: the lab's shutdown hook removes everything.
                 new CountDownLatch(1).await();
             }
@@ -53,10 +53,10 @@ public final class Demo {
         }
     }
 
-    private static Story tell(Lab lab) {
+    private static Story play(Lab lab) {
         try {
             Story story = new Story(lab, Timeline.onStandardOutput());
-            story.tell();
+            story.play();
             return story;
         } catch (LabException e) {
             throw new LabException(e.getMessage() + "\n" + saveLogs(lab), e);
@@ -73,7 +73,7 @@ public final class Demo {
     }
 
     private static int clean() {
-        List<ProcessHandle> demos = Lab.owners(PURPOSE);
+        List<ProcessHandle> demos = Lab.findJvms(PURPOSE);
         boolean allGone = true;
         for (ProcessHandle demo : demos) {
             demo.destroy();

@@ -76,7 +76,7 @@ final class Story {
         timeline.event("All three agents are running. Their notifications appear here as they would on your phone.");
     }
 
-    void tell() {
+    void play() {
         pin(engines.getFirst());
         awaitShop();
         showStatus(engines.getFirst());
@@ -121,27 +121,27 @@ final class Story {
     private void pullCable() {
         timeline.chapter("2. Unplug a network cable");
         Dockerd database = engines.getFirst();
-        Host holder = database.host();
-        String has = machines.awaitHolder().equals(holder) ? "postgres and owns the VIP" : "postgres";
+        Host owner = database.host();
+        String has = machines.awaitVipOwner().equals(owner) ? "postgres and owns the VIP" : "postgres";
         int earlier = messages.size();
-        Instant pulled = holder.link().unplug();
-        timeline.event("Unplugged " + holder + ", which runs " + has + ".");
-        String next = awaitPage(WebPages.NAME, host -> !host.equals(holder.name()));
+        Instant pulled = owner.link().unplug();
+        timeline.event("Unplugged " + owner + ", which runs " + has + ".");
+        String next = awaitPage(WebPages.NAME, host -> !host.equals(owner.name()));
         timeline.event(next + " is serving " + VIP + ", " + since(pulled) + " after the cable was unplugged.");
         Await.until(
-                "a critical alert", LIMIT, () -> messages.stream().skip(earlier).anyMatch(Message::urgent));
+                "a critical alert", LIMIT, () -> messages.stream().skip(earlier).anyMatch(Message::critical));
 
         Await.until(
-                "Swarm to mark " + holder + " Down",
+                "Swarm to mark " + owner + " Down",
                 LIMIT,
                 () -> Swarm.nodes(engines.getLast()).stream()
-                        .anyMatch(node -> node.name().equals(holder.name())
+                        .anyMatch(node -> node.name().equals(owner.name())
                                 && node.state().equals("down")));
-        timeline.event("Swarm has marked " + holder
+        timeline.event("Swarm has marked " + owner
                 + " Down, but postgres is still running there. On reconnection, Swarm alone would start a second task"
                 + " on the same volume.");
         int starts = Shop.starts(Store.POSTGRES, database).size();
-        holder.link().plug();
+        owner.link().plug();
         timeline.event("Plugged the cable back in.");
         Await.until(
                 "a new task of postgres",
@@ -154,7 +154,7 @@ final class Story {
         if (Shop.hadTwoWriters(Store.POSTGRES, database)) {
             throw new LabException("two tasks of postgres have shared its volume");
         }
-        timeline.event(holder + " is back. Holdfast delayed the new postgres task until the old one had exited.");
+        timeline.event(owner + " is back. Holdfast delayed the new postgres task until the old one had exited.");
     }
 
     /** Returns the hosts that are off. One of them had the catalog: Holdfast waits ten minutes if no service is lost. */
@@ -205,7 +205,7 @@ final class Story {
         Set<String> open = new HashSet<>();
         for (Message message : messages) {
             message.resolved().forEach(open::remove);
-            if (message.urgent()) {
+            if (message.critical()) {
                 open.addAll(message.firing());
             }
         }
@@ -231,14 +231,14 @@ final class Story {
                     LIMIT,
                     () -> !problems(engine, "severity").contains("error"));
         }
-        machines.awaitHolder();
+        machines.awaitVipOwner();
     }
 
     /** Waits until the client gets this page through the address from a host that fits, and returns its name. */
-    private String awaitPage(String path, Predicate<String> fits) {
+    private String awaitPage(String path, Predicate<String> filter) {
         return Await.value("the page http://" + VIP + path, LIMIT, () -> {
             String host = WebPages.read(client, VIP, path);
-            return !host.isEmpty() && fits.test(host) ? host : null;
+            return !host.isEmpty() && filter.test(host) ? host : null;
         });
     }
 
@@ -259,19 +259,19 @@ final class Story {
     }
 
     /** Makes the status page reachable from this machine, and prints commands to look around with. */
-    void howToLookAround() {
+    void printAccessInstructions() {
         PortRelay page = new PortRelay(client, VIP, PAGE_PORT);
         cluster.lab().closeWithLab(page);
-        Host holder = machines.awaitHolder();
-        String runDir = " --run-dir " + holder.folder().resolve("run");
+        Host owner = machines.awaitVipOwner();
+        String runDir = " --run-dir " + owner.directory().resolve("run");
         timeline.chapter("The hosts are still running. The status page is at http://127.0.0.1:" + page.port() + "/");
         timeline.print("In another terminal:");
         timeline.print("  Show the status:    sudo " + AgentProcess.executable() + " status" + runDir);
         timeline.print("  Show the history:   sudo " + AgentProcess.executable() + " history" + runDir);
         timeline.print(
                 "  List the services:  sudo docker -H " + engines.getFirst().url() + " service ls");
-        timeline.print("  Disconnect " + holder + ":  sudo " + holder.link().cutCommand());
-        timeline.print("  Reconnect " + holder + ":   sudo " + holder.link().restoreCommand());
+        timeline.print("  Disconnect " + owner + ":  sudo " + owner.link().cutCommand());
+        timeline.print("  Reconnect " + owner + ":   sudo " + owner.link().restoreCommand());
         timeline.print("Notifications will continue to appear here. To remove everything, press Ctrl-C or run sudo"
                 + " ./dev demo --clean.");
     }

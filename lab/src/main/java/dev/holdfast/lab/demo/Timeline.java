@@ -47,7 +47,7 @@ final class Timeline {
     }
 
     void message(Message message) {
-        quote((message.urgent() ? "Critical alert: " : "Notification: ") + message.title(), message.text());
+        quote((message.critical() ? "Critical alert: " : "Notification: ") + message.title(), message.text());
     }
 
     private synchronized void quote(String heading, String text) {

@@ -62,7 +62,7 @@ public final class HealTime {
         survivor.docker("service", "rm", "web");
         survivor.docker("swarm", "update", "--snapshot-interval=" + interval);
         Machines machines = new Machines(cluster, FailoverTool.HOLDFAST);
-        lab.awaitSoleHolder(survivor.host(), AgentCluster.VIP, Await.LIMIT);
+        lab.awaitSoleOwner(survivor.host(), AgentCluster.VIP, Await.LIMIT);
         long atStart = writtenBytes(survivor);
         deploy(survivor);
         long deployed = writtenBytes(survivor);
@@ -134,7 +134,7 @@ public final class HealTime {
                 .sum();
     }
 
-    private static long median(List<Run> runs, ToLongFunction<Run> figure) {
-        return runs.stream().mapToLong(figure).sorted().toArray()[runs.size() / 2];
+    private static long median(List<Run> runs, ToLongFunction<Run> field) {
+        return runs.stream().mapToLong(field).sorted().toArray()[runs.size() / 2];
     }
 }

@@ -36,14 +36,14 @@ public final class Machines {
                 startTool(engine);
             }
         }
-        awaitHolder();
+        awaitVipOwner();
     }
 
     /** Waits until exactly one host has the virtual address, and returns it. */
-    public Host awaitHolder() {
+    public Host awaitVipOwner() {
         return Await.value("exactly one host to have " + AgentCluster.VIP, Await.LIMIT, () -> {
-            List<Host> holders = cluster.lab().holders(AgentCluster.VIP);
-            return holders.size() == 1 ? holders.getFirst() : null;
+            List<Host> owners = cluster.lab().ownersOf(AgentCluster.VIP);
+            return owners.size() == 1 ? owners.getFirst() : null;
         });
     }
 
@@ -77,7 +77,7 @@ public final class Machines {
             int priority = 100 - 10 * cluster.engines().indexOf(engine);
             tools.put(
                     engine,
-                    Keepalived.launchBeside(engine, priority, tool == FailoverTool.SCRIPT)
+                    Keepalived.launchOnSwarmHost(engine, priority, tool == FailoverTool.SCRIPT)
                             .process());
         }
     }

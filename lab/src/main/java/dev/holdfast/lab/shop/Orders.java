@@ -45,10 +45,10 @@ public final class Orders implements AutoCloseable {
         this.clients = List.copyOf(clients);
         // A thread lives in the network namespace of the one that started it.
         clients.forEach(client -> client.call(
-                () -> Thread.ofPlatform().daemon().name("lab-orders").start(() -> writeOn(client))));
+                () -> Thread.ofPlatform().daemon().name("lab-orders").start(() -> writeUntilClosed(client))));
     }
 
-    private void writeOn(Host client) {
+    private void writeUntilClosed(Host client) {
         while (running) {
             try (Socket socket = new Socket()) {
                 Store.Session session = store.connect(socket, AgentCluster.VIP);
@@ -74,10 +74,10 @@ public final class Orders implements AutoCloseable {
         Await.until(
                 store.service() + " to take an order of " + client,
                 limit,
-                () -> !times(client, since).isEmpty());
+                () -> !ackTimes(client, since).isEmpty());
     }
 
-    private List<Instant> times(Host client, Instant since) {
+    private List<Instant> ackTimes(Host client, Instant since) {
         return receipts.stream()
                 .filter(receipt -> receipt.client().equals(client))
                 .map(Receipt::at)
@@ -91,12 +91,12 @@ public final class Orders implements AutoCloseable {
     }
 
     /** How long a client could not write, from then until now. */
-    public Duration without(Host client, Instant since) {
-        List<Instant> times = new ArrayList<>(times(client, since));
-        times.addFirst(since);
-        times.add(Instant.now());
-        return IntStream.range(1, times.size())
-                .mapToObj(i -> Duration.between(times.get(i - 1), times.get(i)))
+    public Duration outageSince(Host client, Instant since) {
+        List<Instant> ackTimes = new ArrayList<>(ackTimes(client, since));
+        ackTimes.addFirst(since);
+        ackTimes.add(Instant.now());
+        return IntStream.range(1, ackTimes.size())
+                .mapToObj(i -> Duration.between(ackTimes.get(i - 1), ackTimes.get(i)))
                 .filter(gap -> gap.compareTo(OUTAGE) > 0)
                 .reduce(Duration.ZERO, Duration::plus);
     }

@@ -14,7 +14,7 @@ import java.util.Set;
 final class PostgresSession implements Store.Session {
     private static final int PROTOCOL = 3 << 16;
     /** The number of columns and the length of the first one. */
-    private static final int ROW_HEAD = Short.BYTES + Integer.BYTES;
+    private static final int ROW_HEADER_BYTES = Short.BYTES + Integer.BYTES;
 
     private final DataInputStream in;
     private final DataOutputStream out;
@@ -26,7 +26,7 @@ final class PostgresSession implements Store.Session {
         out.writeInt(2 * Integer.BYTES + login.length());
         out.writeInt(PROTOCOL);
         out.writeBytes(login);
-        answer();
+        readResponse();
     }
 
     @Override
@@ -43,11 +43,11 @@ final class PostgresSession implements Store.Session {
         out.writeByte('Q');
         out.writeInt(Integer.BYTES + sql.length() + 1);
         out.writeBytes(sql + "\0");
-        return answer();
+        return readResponse();
     }
 
     /** Reads until the server is ready again, which is after the commit. */
-    private Set<Long> answer() throws IOException {
+    private Set<Long> readResponse() throws IOException {
         out.flush();
         Set<Long> rows = new HashSet<>();
         while (true) {
@@ -56,7 +56,7 @@ final class PostgresSession implements Store.Session {
             in.readFully(body);
             String text = new String(body, StandardCharsets.ISO_8859_1);
             switch (type) {
-                case 'D' -> rows.add(Long.parseLong(text.substring(ROW_HEAD)));
+                case 'D' -> rows.add(Long.parseLong(text.substring(ROW_HEADER_BYTES)));
                 case 'E' -> throw new IOException("PostgreSQL answered " + text.replace('\0', ' '));
                 case 'Z' -> {
                     return rows;

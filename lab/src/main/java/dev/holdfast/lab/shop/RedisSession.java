@@ -40,11 +40,11 @@ final class RedisSession implements Store.Session {
         out.write((command + "\r\n").getBytes(StandardCharsets.US_ASCII));
     }
 
-    private long numberAfter(String mark) throws IOException {
+    private long numberAfter(String prefix) throws IOException {
         String line = in.readLine();
-        if (line == null || !line.startsWith(mark) || line.equals(mark)) {
+        if (line == null || !line.startsWith(prefix) || line.equals(prefix)) {
             throw new IOException("Redis answered " + line);
         }
-        return Long.parseLong(line.substring(mark.length()));
+        return Long.parseLong(line.substring(prefix.length()));
     }
 }

@@ -8,19 +8,19 @@ import java.util.function.ToIntFunction;
 /**
  * What came of one trial. The times are those of the client beside the gateway.
  *
- * @param withoutCatalog all gaps together
- * @param without how long each store took no orders
+ * @param catalogOutage all gaps together
+ * @param storeOutages how long each store took no orders
  * @param stores lacks a store that did not answer in the end
  */
-public record ShopResult(Duration withoutCatalog, Map<Store, Duration> without, Map<Store, Orders.Count> stores) {
+public record ShopResult(Duration catalogOutage, Map<Store, Duration> storeOutages, Map<Store, Orders.Count> stores) {
 
     /** How long that store took no orders. */
-    public Duration without(Store store) {
-        return Objects.requireNonNull(without.get(store));
+    public Duration outage(Store store) {
+        return Objects.requireNonNull(storeOutages.get(store));
     }
 
     /** A figure of all stores together. */
-    public int sum(ToIntFunction<Orders.Count> figure) {
-        return stores.values().stream().mapToInt(figure).sum();
+    public int sum(ToIntFunction<Orders.Count> field) {
+        return stores.values().stream().mapToInt(field).sum();
     }
 }

@@ -27,7 +27,7 @@ class FiguresTest {
     @ParameterizedTest
     @EnumSource
     void measuresTakeOverDelayWithinOneSecond(Contender contender) {
-        Map<String, Reading> readings = new TakeOver(100, false).measure(contender, SHORTEST);
+        Map<String, Reading> readings = new Failover(100, false).measure(contender, SHORTEST);
 
         assertThat(readings.keySet())
                 .containsExactlyInAnyOrder("advert-p50", "advert-p99", "advert-max", "arp-p50", "arp-p99", "arp-max");

@@ -16,7 +16,7 @@ class OptionsTest {
     void defaultsToAllFiguresInFull() {
         Options options = Options.parse(List.of("vrrp"));
         assertThat(options).isEqualTo(new Options(Suite.VRRP, false, Optional.empty(), List.of()));
-        assertThat(Suite.VRRP.figures()).allMatch(options::wants);
+        assertThat(Suite.VRRP.benchmarks()).allMatch(options::wants);
     }
 
     @Test
@@ -25,7 +25,7 @@ class OptionsTest {
         assertThat(options)
                 .isEqualTo(new Options(
                         Suite.VRRP, true, Optional.of(Path.of("out.json")), List.of("memory", "hand-over")));
-        assertThat(Suite.VRRP.figures().stream().filter(options::wants).map(Figure::key))
+        assertThat(Suite.VRRP.benchmarks().stream().filter(options::wants).map(Benchmark::key))
                 .containsExactly("hand-over", "memory");
     }
 
@@ -48,9 +48,9 @@ class OptionsTest {
     @ParameterizedTest
     @EnumSource
     void figuresAndMetricsHaveUniqueKeys(Suite suite) {
-        assertThat(suite.figures()).extracting(Figure::key).doesNotHaveDuplicates();
-        assertThat(suite.figures())
-                .allSatisfy(figure ->
-                        assertThat(figure.metrics()).extracting(Metric::key).doesNotHaveDuplicates());
+        assertThat(suite.benchmarks()).extracting(Benchmark::key).doesNotHaveDuplicates();
+        assertThat(suite.benchmarks())
+                .allSatisfy(benchmark ->
+                        assertThat(benchmark.metrics()).extracting(Metric::key).doesNotHaveDuplicates());
     }
 }

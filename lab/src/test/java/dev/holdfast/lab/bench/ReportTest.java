@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class ReportTest {
     /** Never measured: its readings are given. */
-    private record GivenFigure() implements Figure {
+    private record GivenFigure() implements Benchmark {
         @Override
         public String key() {
             return "given";
@@ -25,7 +25,7 @@ class ReportTest {
         @Override
         public List<Metric> metrics() {
             return List.of(
-                    new Metric("p50", "p50", "ms", new Goal.ShareOfTheirs(1)),
+                    new Metric("p50", "p50", "ms", new Goal.RatioToKeepalived(1)),
                     new Metric("gone", "gone after", "s", new Goal.AtMost(4.5)),
                     new Metric("wrong", "wrong take-overs", "", new Goal.AtMost(0)));
         }

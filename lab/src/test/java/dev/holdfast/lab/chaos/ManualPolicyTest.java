@@ -43,7 +43,7 @@ class ManualPolicyTest {
         testbed.machines().powerOff(lost);
 
         AlertReceiver.Message alert = awaitMessage(cluster, "heal now");
-        assertThat(alert.urgent()).isTrue();
+        assertThat(alert.critical()).isTrue();
         assertThat(alert.text().lines())
                 .contains(
                         "The Swarm has no leader. Running containers are not affected, but Swarm cannot start or reschedule tasks."

@@ -74,7 +74,7 @@ class ReturnTest {
                 Await.LIMIT,
                 () -> cluster.messages.stream()
                         .map(ChaosCluster.Delivery::message)
-                        .anyMatch(message -> (message.urgent() || !mustBeUrgent)
+                        .anyMatch(message -> (message.critical() || !mustBeUrgent)
                                 && pattern.asPredicate().test(message.title() + message.text())));
     }
 }

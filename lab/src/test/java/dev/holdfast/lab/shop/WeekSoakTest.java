@@ -109,7 +109,7 @@ class WeekSoakTest {
                             "service", "update", "--quiet", "--force", "--no-resolve-image", "home_" + service));
         }
         event("deploy with the printed lines", this::deployWithPins);
-        Host holder = lab.holders(AgentCluster.VIP).getFirst();
+        Host holder = lab.ownersOf(AgentCluster.VIP).getFirst();
         softly.assertThatThrownBy(() ->
                         holder.exec(AgentProcess.executable().toString(), "maintenance", "on", "--run-dir", "run"))
                 .as("maintenance of the proxy's only host")
@@ -117,7 +117,7 @@ class WeekSoakTest {
         event("maintenance", () -> maintain(homesOf(Store.POSTGRES).getFirst()));
         softly.assertThat(List.copyOf(messages))
                 .as("messages before the power cut")
-                .noneMatch(AlertReceiver.Message::urgent);
+                .noneMatch(AlertReceiver.Message::critical);
         event("power cut", this::cutPower);
 
         orders.forEach(this::checkData);

@@ -19,9 +19,9 @@ import java.util.stream.Stream;
  * One event for the benches, in a shop on three managers with a client on each side. The first MASTER is among the lost
  * hosts, because keepalived's script runs only on a host that becomes MASTER.
  */
-public final class ShopTrial {
+public final class ShopScenario {
 
-    private static final Duration SOON = Duration.ofSeconds(45);
+    private static final Duration READ_BACK_LIMIT = Duration.ofSeconds(45);
 
     /** Twice what a heal takes, and less than the default boot-grace and patience. */
     private static final Duration LIMIT = Duration.ofMinutes(4);
@@ -39,7 +39,7 @@ public final class ShopTrial {
     private final Map<Store, Orders> orders = new EnumMap<>(Store.class);
     private final Map<Store, Orders.Count> counts = new EnumMap<>(Store.class);
 
-    private ShopTrial(Lab lab, FailoverTool tool) {
+    private ShopScenario(Lab lab, FailoverTool tool) {
         cluster = SwarmCluster.start(lab, 3, 0);
         survivor = cluster.managers().getLast();
         lost = cluster.managers().subList(0, 2);
@@ -48,13 +48,13 @@ public final class ShopTrial {
         survivor.docker("service", "rm", "web");
         Shop.open(cluster.engines(), new Shop.Layout(lost.getFirst(), lost.getLast(), survivor));
         machines = new Machines(cluster, tool);
-        lab.awaitSoleHolder(lost.getFirst().host(), AgentCluster.VIP, Await.LIMIT);
+        lab.awaitSoleOwner(lost.getFirst().host(), AgentCluster.VIP, Await.LIMIT);
         catalog = new PageReader(near, AgentCluster.VIP, "/" + Shop.CATALOG, Duration.ofMillis(500));
         lab.closeWithLab(catalog);
         Stream.of(Store.values()).forEach(store -> orders.put(store, new Orders(store, List.of(near, far))));
         orders.values().forEach(lab::closeWithLab);
         awaitServed();
-        pass(SETTLE);
+        sleep(SETTLE);
     }
 
     /**
@@ -64,38 +64,38 @@ public final class ShopTrial {
      * @throws LabException if the shop cannot be set up
      */
     public static ShopResult run(Lab lab, ShopEvent event, FailoverTool tool, Duration outage) {
-        return new ShopTrial(lab, tool).measure(event, outage);
+        return new ShopScenario(lab, tool).measure(event, outage);
     }
 
     private ShopResult measure(ShopEvent event, Duration outage) {
         Instant begun = Instant.now();
         if (event == ShopEvent.TWO_OFF) {
             machines.powerOff(lost);
-            stayAway(outage);
+            sitOutOutage(outage);
             attempt(() -> machines.powerOn(lost));
         } else {
             cluster.network()
                     .split(List.of(
                             List.of(survivor.host(), cluster.gateway(), near),
                             List.of(lost.getFirst().host(), lost.getLast().host(), far)));
-            stayAway(outage);
+            sitOutOutage(outage);
             cluster.network().restore();
         }
         attempt(() -> {
             cluster.awaitAllManagers(LIMIT);
-            pass(SETTLE);
+            sleep(SETTLE);
             awaitServed();
         });
-        Duration withoutCatalog = catalog.without(begun, Instant.now()).inAll();
-        Map<Store, Duration> without = new EnumMap<>(Store.class);
-        orders.forEach((store, written) -> without.put(store, written.without(near, begun)));
-        orders.forEach((store, written) -> attempt(() -> counts.put(store, written.count(SOON))));
-        return new ShopResult(withoutCatalog, without, counts);
+        Duration catalogOutage = catalog.outageBetween(begun, Instant.now()).total();
+        Map<Store, Duration> storeOutages = new EnumMap<>(Store.class);
+        orders.forEach((store, written) -> storeOutages.put(store, written.outageSince(near, begun)));
+        orders.forEach((store, written) -> attempt(() -> counts.put(store, written.count(READ_BACK_LIMIT))));
+        return new ShopResult(catalogOutage, storeOutages, counts);
     }
 
     /** The losses that clients see before the hosts return stand if the store never answers again. */
-    private void stayAway(Duration outage) {
-        pass(outage);
+    private void sitOutOutage(Duration outage) {
+        sleep(outage);
         orders.forEach((store, written) ->
                 written.count().filter(count -> count.lost() > 0).ifPresent(count -> counts.put(store, count)));
     }
@@ -110,11 +110,11 @@ public final class ShopTrial {
     }
 
     private void awaitServed() {
-        Await.until("the catalog", LIMIT, catalog::reads);
+        Await.until("the catalog", LIMIT, catalog::lastReadSucceeded);
         orders.values().forEach(written -> written.awaitWrites(LIMIT));
     }
 
-    private static void pass(Duration time) {
+    private static void sleep(Duration time) {
         Await.holdsFor("time to pass", time, () -> true);
     }
 }

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** How many of 1000 questions a second stay unanswered when the MASTER is stopped on purpose. */
-record HandOver() implements Figure {
+record Handover() implements Benchmark {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Duration AFTERWARDS = Duration.ofSeconds(1);
 
@@ -40,14 +40,14 @@ record HandOver() implements Figure {
             Probe probe = new Probe(client, RouterConfig.VIP, List.of(pair.high(), pair.low()));
             pair.lab().closeWithLab(probe);
             pair.launchLow();
-            for (int i = 0; i < plan.handOvers(); i++) {
+            for (int i = 0; i < plan.handovers(); i++) {
                 Running master = pair.launchHigh();
                 awaitAnswersOf(pair.high(), probe);
-                Pair.pass(AFTERWARDS);
+                Pair.sleep(AFTERWARDS);
                 Instant asked = Instant.now();
                 master.process().signal("TERM");
                 awaitAnswersOf(pair.low(), probe);
-                Pair.pass(AFTERWARDS);
+                Pair.sleep(AFTERWARDS);
                 lost.add((double) probe.lostSince(asked));
                 master.process().awaitExit(LIMIT);
             }
@@ -60,6 +60,6 @@ record HandOver() implements Figure {
     }
 
     private static void awaitAnswersOf(Host host, Probe probe) {
-        Await.until("answers of " + host, LIMIT, () -> probe.answering().equals(Optional.of(host.name())));
+        Await.until("answers of " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
     }
 }

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 
 /** One thing that is measured of every contender in the same way. */
-interface Figure {
+interface Benchmark {
     /** A word or two with hyphens, unique. */
     String key();
 

@@ -14,7 +14,7 @@ import java.util.function.Function;
  * @param intervalMillis the advertisement interval, of version 3
  * @param fresh whether each take-over is the first one of newly started processes, when nothing has run warm
  */
-record TakeOver(int intervalMillis, boolean fresh) implements Figure {
+record Failover(int intervalMillis, boolean fresh) implements Benchmark {
     private static final double LIMIT_MILLIS = 2;
 
     /** Six adverts of 100 ms, so that the faster ones get the same. */
@@ -36,14 +36,14 @@ record TakeOver(int intervalMillis, boolean fresh) implements Figure {
         List<Metric> metrics = new ArrayList<>();
         for (String event : List.of("advert", "arp")) {
             String label = event.equals("arp") ? "first ARP, " : "first advert, ";
-            Goal notAbove = new Goal.ShareOfTheirs(1);
+            Goal notAbove = new Goal.RatioToKeepalived(1);
             metrics.add(new Metric(event + "-p50", label + "p50", "ms", notAbove));
             metrics.add(new Metric(
                     event + "-p99",
                     label + "p99",
                     "ms",
                     new Goal.All(List.of(notAbove, new Goal.Under(LIMIT_MILLIS)))));
-            metrics.add(new Metric(event + "-max", label + "max", "ms", new Goal.Information()));
+            metrics.add(new Metric(event + "-max", label + "max", "ms", new Goal.Informational()));
         }
         return metrics;
     }
@@ -78,7 +78,7 @@ record TakeOver(int intervalMillis, boolean fresh) implements Figure {
                 // With fast adverts the MASTER would be lost while its successor starts. What a start takes is
                 // another figure.
                 pair.awaitListening();
-                Pair.pass(STARTED);
+                Pair.sleep(STARTED);
             }
             List<Trial> trials = new ArrayList<>();
             for (int i = 0; i < count; i++) {
@@ -97,7 +97,7 @@ record TakeOver(int intervalMillis, boolean fresh) implements Figure {
         }
         return Map.of(
                 event + "-p50",
-                Reading.of(Percentiles.of(samples, 50), samples).noting(note),
+                Reading.of(Percentiles.of(samples, 50), samples).withNote(note),
                 event + "-p99",
                 Reading.of(Percentiles.of(samples, 99)),
                 event + "-max",
