@@ -3,28 +3,29 @@ package dev.holdfast.lab;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Sets hosts up as a user does: {@code holdfast init} on the first, {@code holdfast join} on each other one. */
+/** Sets up a cluster as a user would, with {@code holdfast init} on the first host and {@code join} on the rest. */
 public final class AgentCluster {
 
-    /** The virtual address. */
+    /** The cluster's virtual IP. */
     public static final String VIP = "10.77.0.100";
 
-    /** The line that makes the address return to the host with the highest priority. */
+    /** A configuration line that makes the VIP return to the host with the highest priority. */
     public static final String PREEMPT = "\nholdfast.vrrp.instances.VI_1.preempt = true\n";
 
     private final List<AgentProcess> agents = new ArrayList<>();
     private final List<String> init = new ArrayList<>(List.of("init", "--vip", VIP, "--yes"));
     private String token = "";
 
-    /** Prepares a cluster whose {@code init} gets these further options. */
+    /** Prepares a cluster. The options are added to the {@code holdfast init} command. */
     public AgentCluster(String... initOptions) {
         init.addAll(List.of(initOptions));
     }
 
     /**
-     * Sets a host up, starts its agent, and waits until all agents reach each other. Each host gets a lower priority than the one before.
+     * Sets up a host, starts its agent, and waits until all agents are connected to each other. Each host gets a lower
+     * priority than the previous one.
      *
-     * @param extraConfig what a user would append to the written file
+     * @param extraConfig lines to append to the generated configuration file
      */
     public AgentProcess add(Host host, String extraConfig) {
         if (agents.isEmpty()) {
@@ -52,7 +53,10 @@ public final class AgentCluster {
         return agent;
     }
 
-    /** The same on the host of an engine, whose socket is not at the usual place, and which has no systemd. */
+    /**
+     * Like {@link #add(Host, String)}, but also tells the agent how to reach and restart the given engine. A lab engine
+     * has a nonstandard socket path, and is not managed by systemd.
+     */
     public AgentProcess add(Dockerd engine, String extraConfig) {
         return add(
                 engine.host(),
@@ -60,7 +64,7 @@ public final class AgentCluster {
                         + "\n" + extraConfig);
     }
 
-    /** The faster way of automation: lines for a configuration that give each host the same token. */
+    /** Returns configuration lines that give every host the same cluster token, without running init or join. */
     public static String sameSecret(Host host) {
         return "\nholdfast.peers { secret.file = \"%s\", sign-adverts = always }\n"
                 .formatted(host.writeSecret("peers", "a secret of more than thirty-two bytes\n"));

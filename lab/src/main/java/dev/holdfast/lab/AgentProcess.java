@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The built agent on a lab host, started as a user would and asked only by what the contract promises. */
+/**
+ * The built agent, running on a lab host. It is started as a user would start it, and only observed through its public
+ * interfaces: commands, HTTP, logs and files.
+ */
 public final class AgentProcess implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int HTTP_PORT = 9651;
@@ -28,14 +31,14 @@ public final class AgentProcess implements AutoCloseable {
     private LabProcess process;
     private int starts;
 
-    /** What init or join has written. */
+    /** The configuration that {@code init} or {@code join} generated, or an empty string if neither was used. */
     private String generatedConfig = "";
 
     /**
-     * What the agent's process finds around it other than usual.
+     * Changes how the agent's process is launched.
      *
-     * @param wrapper a command line that its own is appended to, and which must become the agent (exec)
-     * @param environment entries {@code NAME=value}
+     * @param wrapper a command prefix, which must {@code exec} the agent so that signals reach it
+     * @param environment additional environment variables, as {@code NAME=value}
      */
     public record LaunchOptions(List<String> wrapper, List<String> environment) {
         static final LaunchOptions DEFAULT = new LaunchOptions(List.of(), List.of());
@@ -52,22 +55,25 @@ public final class AgentProcess implements AutoCloseable {
     }
 
     /**
-     * Starts the agent with a configuration of its own kind and waits until it serves its status.
+     * Starts the agent with a native configuration, and waits until its HTTP server responds.
      *
-     * @param config the text of holdfast.conf
+     * @param config the contents of holdfast.conf
      */
     public static AgentProcess start(Host host, String config) {
         return start(host, config, LaunchOptions.DEFAULT);
     }
 
-    /** The same in other surroundings. */
+    /** Like {@link #start(Host, String)}, with a wrapper command or additional environment variables. */
     public static AgentProcess start(Host host, String config, LaunchOptions options) {
         AgentProcess agent = new AgentProcess(host, "-c", host.write("holdfast.conf", config), options);
         agent.awaitUp();
         return agent;
     }
 
-    /** Starts it with what init or join has written, and these keys. A {@link #reload} replaces only the keys. */
+    /**
+     * Starts the agent with the file that {@code init} or {@code join} generated, plus the extra lines. A
+     * {@link #reload} replaces only the extra lines.
+     */
     static AgentProcess startWithGeneratedConfig(Host host, String extraConfig) {
         String generatedConfig = host.read("holdfast.conf");
         AgentProcess agent = start(host, generatedConfig + extraConfig);
@@ -75,12 +81,12 @@ public final class AgentProcess implements AutoCloseable {
         return agent;
     }
 
-    /** The same without waiting, for configurations that it must refuse. */
+    /** Starts the agent without waiting for it, for example with a configuration that it should reject. */
     public static AgentProcess launch(Host host, String config) {
         return new AgentProcess(host, "-c", host.write("holdfast.conf", config), LaunchOptions.DEFAULT);
     }
 
-    /** Starts the agent with a keepalived.conf and waits until it serves its status. */
+    /** Starts the agent with a keepalived.conf, and waits until its HTTP server responds. */
     public static AgentProcess startWithKeepalivedConf(Host host, String config) {
         AgentProcess agent =
                 new AgentProcess(host, "--keepalived-conf", host.write("keepalived.conf", config), LaunchOptions.DEFAULT);
@@ -104,7 +110,7 @@ public final class AgentProcess implements AutoCloseable {
     }
 
     /**
-     * The built agent's program.
+     * Returns the path of the built {@code holdfast} command.
      *
      * @throws LabException if it has not been built
      */
@@ -119,12 +125,12 @@ public final class AgentProcess implements AutoCloseable {
         return executable;
     }
 
-    /** The version it tells. */
+    /** Returns the output of {@code holdfast version}. */
     public static String version() {
         return Command.run(executable().toString(), "version").orThrow().out().strip();
     }
 
-    /** Waits until it serves its status. */
+    /** Waits until the agent's HTTP server responds. */
     public void awaitUp() {
         Await.until("the agent of " + host + " to be up", Await.LIMIT, () -> {
             if (!process.isAlive()) {
@@ -134,40 +140,39 @@ public final class AgentProcess implements AutoCloseable {
         });
     }
 
-    /** Starts it again after its end, with the same files. */
+    /** Kills the agent if it is still running, starts it again with the same files, and waits until it is up. */
     public void restart() {
         relaunch();
         awaitUp();
     }
 
-    /** The same without waiting. */
+    /** Like {@link #restart}, but does not wait. */
     public void relaunch() {
         process.close();
         process = launch();
     }
 
-    /** The process: its log, its signals. */
+    /** Returns the current process, to read its log or send it signals. */
     public LabProcess process() {
         return process;
     }
 
-    /** The host it runs on. */
     public Host host() {
         return host;
     }
 
-    /** What it has logged so far. */
+    /** Returns what the current process has logged so far. */
     public String log() {
         return process.log();
     }
 
-    /** Asks it to leave (SIGTERM) and waits for the end. */
+    /** Sends SIGTERM, waits for the agent to exit, and returns its exit status. */
     public int terminate() {
         process.signal("TERM");
         return process.awaitExit(Await.LIMIT);
     }
 
-    /** Replaces its configuration, has it reload (SIGHUP), and waits until it has taken or refused the new one. */
+    /** Replaces the configuration, sends SIGHUP, and waits until the agent has accepted or rejected the new file. */
     public void reload(String config) {
         int printed = process.lines().size();
         host.write(configFile.getFileName().toString(), generatedConfig + config);
@@ -181,22 +186,22 @@ public final class AgentProcess implements AutoCloseable {
                                 || line.contains("keeping the previous configuration")));
     }
 
-    /** Runs a command of the same program against this agent. */
+    /** Runs a {@code holdfast} command against this agent, and returns its output. Throws if the command fails. */
     public String command(String... arguments) {
         return tryCommand(arguments).orThrow().out();
     }
 
-    /** The same for a command that may take longer than usual. */
+    /** Like {@link #command(String...)}, with a custom timeout. */
     public String command(Duration limit, String... arguments) {
         return tryCommand(limit, arguments).orThrow().out();
     }
 
-    /** The same for a command that may fail. */
+    /** Like {@link #command(String...)}, but returns a failure instead of throwing it. */
     Command.Output tryCommand(String... arguments) {
         return tryCommand(Await.LIMIT, arguments);
     }
 
-    /** The same for one that may also take longer. */
+    /** Like {@link #tryCommand(String...)}, with a custom timeout. */
     Command.Output tryCommand(Duration limit, String... arguments) {
         List<String> command = new ArrayList<>(List.of(executable().toString()));
         command.addAll(List.of(arguments));
@@ -214,22 +219,22 @@ public final class AgentProcess implements AutoCloseable {
         });
     }
 
-    /** The HTTP status of a path, 0 if nobody answers. */
+    /** Returns the HTTP status code for a path, or 0 if the agent does not respond. */
     public int httpStatus(String path) {
         return get(path).status();
     }
 
-    /** What {@code /api/v1/status} tells. */
+    /** Returns the response of {@code /api/v1/status}. */
     public JsonNode status() {
         return parse(get("/api/v1/status").body());
     }
 
-    /** What the page shows: {@code /api/v1/cluster}. */
+    /** Returns the response of {@code /api/v1/cluster}, which is what the status page shows. */
     public JsonNode cluster() {
         return parse(get("/api/v1/cluster").body());
     }
 
-    /** The codes of the errors and warnings that the status shows as causes, sorted. */
+    /** Returns the sorted codes of the errors and warnings that the status shows as root causes. */
     public List<String> problems() {
         return cluster()
                 .path("problems")
@@ -246,7 +251,7 @@ public final class AgentProcess implements AutoCloseable {
         return parse(command(arguments));
     }
 
-    /** The text of {@code /metrics}. */
+    /** Returns the response of {@code /metrics}. */
     public String metrics() {
         return get("/metrics").body();
     }
@@ -259,20 +264,20 @@ public final class AgentProcess implements AutoCloseable {
         }
     }
 
-    /** The run-dir's {@code state} file. */
+    /** Returns the contents of the {@code state} file in the runtime directory. */
     public String stateFile() {
         return host.read("run/state");
     }
 
-    /** Where the agent's own files lie: {@code run} and {@code state} in the host's folder. */
+    /** Returns the agent's runtime directory and its state directory, in that order. */
     public static List<Path> directories(Host host) {
         return List.of(host.directory().resolve("run"), host.directory().resolve("state"));
     }
 
     /**
-     * A metric's samples summed up over all whose labels include the given ones; 0 if there is none.
+     * Returns the sum of a metric's samples that have the given labels, or 0 if there are none.
      *
-     * @param labels names and values in turn
+     * @param labels alternating label names and values
      */
     public double metric(String name, String... labels) {
         double sum = 0;
@@ -298,7 +303,7 @@ public final class AgentProcess implements AutoCloseable {
         return true;
     }
 
-    /** The VRRP state of its instance by the metric: INIT, BACKUP, MASTER or FAULT. */
+    /** Returns an instance's VRRP state according to the metrics: INIT, BACKUP, MASTER or FAULT. */
     public String vrrpState(String instance) {
         return switch ((int) metric("holdfast_vrrp_state", "vrrp_instance", instance)) {
             case 1 -> "BACKUP";
@@ -308,7 +313,7 @@ public final class AgentProcess implements AutoCloseable {
         };
     }
 
-    /** Waits until its instance is in that state. */
+    /** Waits until the instance is in the given state. */
     public void awaitVrrpState(String instance, String state, Duration limit) {
         Await.until(
                 instance + " of " + host + " to be " + state,
@@ -316,17 +321,17 @@ public final class AgentProcess implements AutoCloseable {
                 () -> vrrpState(instance).equals(state));
     }
 
-    /** Whether it says the Swarm is in that state, for example {@code NO_LEADER}. */
+    /** Returns whether the agent reports the given Swarm state, such as {@code NO_LEADER}. */
     public boolean swarmStateIs(String state) {
         return metric("holdfast_swarm_state", "state", state) == 1;
     }
 
-    /** Waits until it says that the Swarm is in that state. */
+    /** Waits until the agent reports the given Swarm state. */
     public void awaitSwarmState(String state, Duration limit) {
         Await.until("the agent of " + host + " to see " + state, limit, () -> swarmStateIs(state));
     }
 
-    /** Waits until it has counted a decision not to force for that reason, for example {@code witness-unreachable}. */
+    /** Waits until the agent has blocked an action for the given reason, such as {@code witness-unreachable}. */
     public void awaitRefusal(String reason, Duration limit) {
         Await.until(
                 "the agent of " + host + " to refuse to heal: " + reason,
@@ -334,7 +339,7 @@ public final class AgentProcess implements AutoCloseable {
                 () -> metric("holdfast_swarm_actions_blocked_total", "reason", reason) > 0);
     }
 
-    /** How many force calls it says it has made, whatever came of them. */
+    /** Returns how many forced recoveries the agent reports having attempted, whatever their result. */
     public long forceCalls() {
         return (long) metric("holdfast_swarm_forced_recoveries_total");
     }

@@ -7,7 +7,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Receives the agents' messages on the lab's gateway. */
+/** A webhook receiver for the agents' notifications, which runs on the lab's gateway. */
 public final class AlertReceiver {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int PORT = 8000;
@@ -15,7 +15,7 @@ public final class AlertReceiver {
     /** The URL for {@code init --alerts}. */
     public static final String URL = "http://" + Lab.GATEWAY + ":" + PORT + "/";
 
-    /** The line with which an agent sends its messages here. */
+    /** The configuration line that makes an agent send its notifications here. */
     public static final String CONFIG = "holdfast.alerts.url = \"" + URL + "\"\n";
 
     /**
@@ -33,7 +33,7 @@ public final class AlertReceiver {
 
     private AlertReceiver() {}
 
-    /** Starts a receiver that ends with the lab. The consumer is called on the receiver's thread. */
+    /** Starts a receiver that stops when the lab is closed. The consumer is called on the receiver's thread. */
     public static void start(Host gateway, Lab lab, Consumer<Message> consumer) {
         HttpServer server = gateway.call(() -> HttpServer.create(new InetSocketAddress(PORT), 0, "/", exchange -> {
             try (exchange) {

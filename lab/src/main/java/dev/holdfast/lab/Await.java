@@ -7,11 +7,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Waiting for a condition with a deadline: nothing in the lab waits for a fixed time and hopes. */
+/** Polls for conditions with a timeout, so that tests wait for an outcome instead of sleeping for a fixed time. */
 public final class Await {
     /**
-     * The limit for an outcome whose time is not under test. It only ends a run that has failed, so it is ample for a
-     * busy machine. It is shorter than the default boot-grace and patience, which therefore can't pass unnoticed.
+     * The timeout for an outcome whose duration is not under test. It only serves to end a failed run, so it is
+     * generous enough for a busy machine. It is shorter than the defaults of the {@code boot-grace} and
+     * {@code patience} settings, so a test fails if the agent unexpectedly waits for one of them.
      */
     public static final Duration LIMIT = Duration.ofMinutes(3);
 
@@ -24,20 +25,20 @@ public final class Await {
     private Await() {}
 
     /**
-     * Polls until the condition holds: each 10 ms for a second, then each 50 ms, since a look often costs a process or a
-     * call, and the hosts under test share this machine's processors.
+     * Polls until the condition holds, every 10 ms for the first second and every 50 ms after that. Slow conditions are
+     * polled less often, because the hosts under test share this machine's CPUs.
      *
-     * @param what completes the sentence "waited in vain for ..."
-     * @throws LabException if it does not hold within {@code limit}
+     * @param what completes the sentence "timed out waiting for ..."
+     * @throws LabException if the condition does not hold within {@code limit}
      */
     public static void until(String what, Duration limit, BooleanSupplier condition) {
         value(what, limit, () -> condition.getAsBoolean() ? Boolean.TRUE : null);
     }
 
     /**
-     * Polls in the same way until the supplier gives something.
+     * Polls like {@link #until} until the supplier returns a non-null value, and returns that value.
      *
-     * @throws LabException if it gives nothing within {@code limit}
+     * @throws LabException if there is no value within {@code limit}
      */
     public static <T> T value(String what, Duration limit, Supplier<@Nullable T> supplier) {
         long start = System.nanoTime();
@@ -59,10 +60,11 @@ public final class Await {
     }
 
     /**
-     * Polls until the supplier gives what is expected: for who can't always tell, such as an engine that is electing.
+     * Polls until the supplier returns the expected value. Use this instead of an assertion if the source may be
+     * briefly wrong or unavailable, as Docker is during a leader election.
      *
-     * @param what completes the sentence "waited in vain for ... to be ..."
-     * @throws LabException saying what it gave at last, if it does not within {@code limit}
+     * @param what completes the sentence "timed out waiting for ... to be ..."
+     * @throws LabException if the value is not reached within {@code limit}; the message includes the last value
      */
     public static <T> void untilEqual(String what, Duration limit, Supplier<T> supplier, T expected) {
         AtomicReference<T> last = new AtomicReference<>();
@@ -77,9 +79,9 @@ public final class Await {
     }
 
     /**
-     * Watches for a while that the condition keeps holding.
+     * Checks that the condition stays true for the given time.
      *
-     * @throws LabException as soon as it does not
+     * @throws LabException as soon as the condition is false
      */
     public static void holdsFor(String what, Duration time, BooleanSupplier condition) {
         long deadline = System.nanoTime() + time.toNanos();
@@ -88,12 +90,12 @@ public final class Await {
             if (!condition.getAsBoolean()) {
                 throw new LabException("no longer true: " + what);
             }
-            // More often than a wait: what is not seen here is missed.
+            // Poll more often than until() does, because a brief violation between two polls would be missed.
             LockSupport.parkNanos(Math.clamp(3 * (System.nanoTime() - pollStart), SLOW_POLL_NANOS, LONGEST_WATCH_NANOS));
         }
     }
 
-    /** A look that starts processes gets a longer pause, so that polling does not take the processors from the hosts. */
+    /** Sleeps in proportion to the cost of the last poll, so that polling does not starve the hosts of CPU time. */
     private static void pause(long minNanos, long pollStartNanos) {
         LockSupport.parkNanos(Math.clamp(5 * (System.nanoTime() - pollStartNanos), minNanos, LONGEST_POLL_NANOS));
     }

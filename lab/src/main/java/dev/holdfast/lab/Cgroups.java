@@ -9,7 +9,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Removes control groups that killed engines leave behind, of version 1 (one tree a controller) and 2 (one tree). */
+/**
+ * Removes the cgroups that killed engines leave behind. Supports cgroup v1, which has one hierarchy per controller, and
+ * cgroup v2, which has a single one.
+ */
 final class Cgroups {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
     private static final Duration REMOVAL_LIMIT = Duration.ofSeconds(5);
@@ -28,7 +31,7 @@ final class Cgroups {
         }
     }
 
-    /** What is frozen can't be killed, in version 1. */
+    /** Thaws the cgroup and its descendants, because frozen processes cannot be killed under cgroup v1. */
     static void thaw(String name) {
         for (Path parent : hierarchies()) {
             try (Stream<Path> tree = Files.find(parent.resolve(name), 4, (path, _) -> path.endsWith("freezer.state"))) {
@@ -36,7 +39,7 @@ final class Cgroups {
                     Files.writeString(stateFile, "THAWED");
                 }
             } catch (IOException | UncheckedIOException e) {
-                // No such group, or one that goes just now.
+                // The cgroup does not exist in this hierarchy, or is being removed.
             }
         }
     }
@@ -50,12 +53,12 @@ final class Cgroups {
         }
     }
 
-    /** A process that was killed keeps its group for a moment, until the kernel has done with it. */
+    /** Retries for a moment, because a killed process stays in its cgroup until the kernel has cleaned it up. */
     private static void removeTree(Path group) {
         try {
             Await.until("control group " + group + " to be empty", REMOVAL_LIMIT, () -> isRemoved(group));
         } catch (LabException e) {
-            // What is left costs nothing, and the other things are to be removed, too.
+            // A leftover cgroup is harmless, so carry on with the rest of the cleanup.
             System.err.println("lab: " + e.getMessage());
         }
     }

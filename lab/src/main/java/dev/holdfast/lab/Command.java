@@ -10,17 +10,17 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
-/** Runs short commands to their end. */
+/** Runs short-lived commands to completion. Long-running ones are a {@link LabProcess}. */
 final class Command {
     private Command() {}
 
     /**
-     * What a command left.
+     * The result of a command.
      *
-     * @param command what was run
-     * @param exit its exit code
-     * @param out its standard output
-     * @param err its standard error
+     * @param command the command line
+     * @param exit the exit status
+     * @param out the standard output
+     * @param err the standard error
      */
     record Output(List<String> command, int exit, String out, String err) {
         boolean ok() {
@@ -40,7 +40,7 @@ final class Command {
         }
     }
 
-    /** Prepares a process that knows nothing of the caller's Docker: not its host, contexts, proxies or logins. */
+    /** Prepares a process that is isolated from the caller's Docker settings: host, contexts, proxies and logins. */
     static ProcessBuilder builder(List<String> command, Path directory) {
         ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
         builder.environment().keySet().removeIf(name -> name.startsWith("DOCKER_") || name.startsWith("COMPOSE_"));
@@ -86,7 +86,7 @@ final class Command {
             try (stream) {
                 return new String(stream.readAllBytes(), StandardCharsets.UTF_8);
             } catch (IOException e) {
-                // The stream is closed under the reader when a command is killed for being late.
+                // The stream is closed while we read from it if the command is killed after a timeout.
                 return "";
             }
         });

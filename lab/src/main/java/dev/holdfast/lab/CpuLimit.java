@@ -5,16 +5,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** A control group that gives its processes only a share of one core, as on a small and busy host. */
+/** A cgroup that limits the CPU time of its processes, to simulate a small or busy host. */
 public final class CpuLimit {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
     private static final boolean VERSION_2 = Files.exists(ROOT.resolve("cgroup.controllers"));
-    /** The kernel's default. */
+    /** The kernel's default period for CPU bandwidth control. */
     private static final int PERIOD_MICROS = 100_000;
 
     private final Path group;
 
-    /** Creates a group, which is removed with the lab. */
+    /** Creates the cgroup, which is removed when the lab is closed. */
     public CpuLimit(Lab lab, String name, double cores) {
         Path parent = (VERSION_2 ? ROOT : ROOT.resolve("cpu")).resolve(lab.cgroup());
         group = parent.resolve("limit-" + name);
@@ -32,7 +32,7 @@ public final class CpuLimit {
         }
     }
 
-    /** Moves a process that has just been started into the group, with its children. */
+    /** Moves a newly started process and its children into the cgroup. */
     public void add(LabProcess process) {
         ProcessHandle handle = ProcessHandle.of(process.pid()).orElseThrow();
         Stream.concat(Stream.of(handle), Stream.of(handle).flatMap(ProcessHandle::children))

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A lab host with a whole Debian on it: its own file system over a shared one, and systemd as the first process of
- * its process namespace. Whatever it changes goes away with the lab.
+ * A complete Debian system on a lab host, with systemd as PID 1 of its own PID namespace. Its root file system is an
+ * overlay on a shared {@link DebianRoot}, so all changes are discarded when the lab is closed.
  */
 final class Debian implements AutoCloseable {
     private static final Duration BOOT_LIMIT = Duration.ofSeconds(60);
@@ -25,15 +25,15 @@ final class Debian implements AutoCloseable {
         this.process = process;
     }
 
-    /** Boots it and waits until systemd has started what a Debian starts. */
+    /** Boots the system, and waits until systemd has finished starting up. */
     static Debian boot(Host host, Lab lab, Path root) {
         return boot(host, lab, root, "");
     }
 
-    /** Boots it on the engine's host, with the docker command and the engine's socket where they usually are. */
+    /** Boots the system on the engine's host, with the {@code docker} command and socket at their standard paths. */
     static Debian bootWithDocker(Dockerd engine, Lab lab, Path root) {
         Path socket = Path.of(URI.create(engine.url()).getPath());
-        // The whole folder: an engine that restarts makes a new socket.
+        // Mount the socket's directory rather than the socket, because Docker recreates the socket when it restarts.
         return boot(engine.host(), lab, root, """
                 mkdir run/engine
                 mount --bind %s run/engine
@@ -97,7 +97,7 @@ final class Debian implements AutoCloseable {
             if (!process.isAlive()) {
                 throw new LabException("the Debian of " + host + " ended: " + process.log());
             }
-            // "degraded" is up as well: a lab lacks things that a machine has.
+            // Accept "degraded" too, because some units fail without the hardware and privileges of a real machine.
             return debian.run("systemctl", "is-system-running").out().matches("(?s)(running|degraded).*");
         });
         return debian;
@@ -117,19 +117,18 @@ final class Debian implements AutoCloseable {
         }
     }
 
-    /** The host it runs on. */
     Host host() {
         return host;
     }
 
-    /** Writes one of its files, outside /run and /tmp, which are its own. */
+    /** Writes a file in the system, and creates its parent directories if necessary. */
     void write(String path, String text) {
         Command.Output written = runWithEnvironment(
                 Map.of("text", text), "sh", "-c", "mkdir -p \"${1%/*}\" && printf %s \"$text\" > \"$1\"", "sh", path);
         written.orThrow();
     }
 
-    /** Runs a command in it to its end. */
+    /** Runs a command in the system to completion. */
     Command.Output run(String... command) {
         return runWithEnvironment(Map.of(), command);
     }
@@ -144,7 +143,7 @@ final class Debian implements AutoCloseable {
         return Command.run(COMMAND_LIMIT, full);
     }
 
-    /** The words before a command that make it run in there. */
+    /** Returns the command prefix that runs a command inside the system. */
     List<String> enter() {
         return List.of(
                 "nsenter",
@@ -175,7 +174,7 @@ final class Debian implements AutoCloseable {
         }
     }
 
-    /** A property of a unit, as systemctl shows it. */
+    /** Returns a unit's property, as {@code systemctl show} prints it. */
     String property(String unit, String name) {
         return run("systemctl", "show", "--value", "--property", name, unit)
                 .orThrow()

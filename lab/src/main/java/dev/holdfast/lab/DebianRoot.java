@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The file system of a fresh Debian with systemd, unpacked by debootstrap once and shared by all labs, which never write to it. */
+/**
+ * The root file system of a minimal Debian with systemd. It is created once with debootstrap, and then shared read-only
+ * by all labs.
+ */
 final class DebianRoot {
     private static final Duration LIMIT = Duration.ofMinutes(10);
     private static final String PACKAGES = "systemd,systemd-sysv,dbus,iproute2,curl";
@@ -17,10 +20,10 @@ final class DebianRoot {
     private DebianRoot() {}
 
     /**
-     * Its folder; making it takes a minute or two and the distribution's packages.
+     * Returns the root directory. The first call downloads the packages, which takes a minute or two.
      *
-     * @param release Debian's name for it
-     * @param extraPackages packages that it has too
+     * @param release the Debian code name, such as {@code trixie}
+     * @param extraPackages additional packages to install
      */
     static synchronized Path of(String release, String... extraPackages) {
         String extra = Stream.of(extraPackages).map(name -> "," + name).collect(Collectors.joining());
@@ -32,7 +35,7 @@ final class DebianRoot {
         try {
             Files.createDirectories(root.getParent());
             Path staging = Files.createTempDirectory(root.getParent(), release);
-            // In a mount namespace of its own: debootstrap may leave file systems mounted behind.
+            // Use a separate mount namespace, because debootstrap may leave file systems mounted.
             Command.run(
                             LIMIT,
                             List.of(
@@ -44,7 +47,7 @@ final class DebianRoot {
                                     release,
                                     staging.toString()))
                     .orThrow();
-            // Each boot is a host of its own.
+            // With an empty machine-id, systemd generates a new ID for each host that boots from this root.
             Files.writeString(staging.resolve("etc/machine-id"), "");
             Command.run("chmod", "755", staging.toString()).orThrow();
             return Files.move(staging, root, StandardCopyOption.ATOMIC_MOVE);

@@ -14,34 +14,37 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A real Docker engine on a lab host, in mount and process namespaces of its own: when it is killed, its containers go
- * with it, and nothing stays behind.
+ * A real Docker engine on a lab host. It has its own mount and PID namespaces, so killing it also kills its containers
+ * and leaves nothing behind.
  */
 public final class Dockerd extends Engine implements AutoCloseable {
     private static final Pattern FORCE = Pattern.compile("ForceNewCluster\\\\*\":true");
     private static final Pattern REQUEST = Pattern.compile("msg=\"(Calling [A-Z]+ /|handling [A-Z]+ request)");
     private static final Pattern MUTATING_CALL = Pattern.compile(
             "(?:Calling (?<method>POST|PUT|DELETE|PATCH) (?<path>[^\\s\"]+)"
-                    // Since engine 28.
+                    // Docker 28 and later log requests in this format.
                     + "|msg=\"handling (?<method28>POST|PUT|DELETE|PATCH) request\".* request-url=\"?(?<path28>[^\\s\"]+))");
 
-    /** The root of an unpacked distribution whose engine is run instead of this machine's; usually none. */
+    /** The root directory of an unpacked distribution whose Docker is used instead of this machine's, if any. */
     private static final Optional<Path> ROOT = Optional.ofNullable(System.getProperty("holdfast.engine.root"))
             .filter(path -> !path.isBlank())
             .map(Path::of);
 
     /**
-     * The image every engine gets: busybox, and the pages of {@link Swarm#createWebService}. An engine asks for a newer one before it starts a
-     * service's task, and nobody says no as fast as this machine.
+     * The test image that every engine gets, which contains BusyBox and the {@link WebPages}. Docker tries to pull an
+     * image before it starts a task, so the name refers to a closed local port, where the pull fails immediately.
      */
     public static final String IMAGE = "localhost:9/busybox";
 
-    /** The binary that the environment variable DOCKERD names. Programs beside it, such as containerd, go before the installed ones. */
+    /**
+     * The binary that the environment variable {@code DOCKERD} specifies, if any. Programs in the same directory, such
+     * as containerd, take precedence over the installed ones.
+     */
     static final Optional<Path> PROGRAM = Optional.ofNullable(System.getenv("DOCKERD"))
             .filter(path -> !path.isBlank())
             .map(path -> Path.of(path).toAbsolutePath());
 
-    /** Hides the sockets, settings, plug-ins and keys of this machine's own Docker. */
+    /** Hides the sockets, settings, plugins and keys of this machine's own Docker. */
     private static final String PRIVATE_MOUNTS =
             "mount -t tmpfs tmpfs /run && { [ ! -d /etc/docker ] || mount -t tmpfs tmpfs /etc/docker; }";
 
@@ -53,14 +56,14 @@ public final class Dockerd extends Engine implements AutoCloseable {
         super(host);
     }
 
-    /** Starts an engine and waits until it answers, 3..6 s on an idle machine. */
+    /** Starts an engine and waits until it is ready, which takes 3 to 6 s on an idle machine. */
     public static Dockerd start(Host host, Lab lab) {
         Dockerd dockerd = launch(host, lab);
         dockerd.awaitReady();
         return dockerd;
     }
 
-    /** Starts an engine and does not wait; {@link #awaitReady} does. Several start faster beside each other. */
+    /** Starts an engine without waiting, so that several can start in parallel. Call {@link #awaitReady} next. */
     public static Dockerd launch(Host host, Lab lab) {
         List<String> missing = Preflight.missingForDocker();
         if (!missing.isEmpty()) {
@@ -72,10 +75,11 @@ public final class Dockerd extends Engine implements AutoCloseable {
     }
 
     private void run(Lab lab) {
-        // /run is the engine's own, or several would share plugin sockets; the shell is its namespace's first process
-        // and reaps orphans. Debug logs name each call, which is how tests count them. As after a reboot, nothing
-        // is left of the run before: the engine would wait in vain for a process id in containerd's old file.
-        // An engine gives up if containerd needs over 15 s to start. Like systemd, the shell then starts it again.
+        // The shell is PID 1 of the namespace, and reaps orphans. Each engine gets a private /run, because engines
+        // would otherwise share their plugin sockets. With --debug, Docker logs every API call, which lets tests count
+        // them. The runtime files of the previous run are removed, as a reboot would do, because Docker would otherwise
+        // wait for the process in containerd's stale PID file. Docker also exits if containerd takes more than 15 s to
+        // start, in which case the loop restarts it, as systemd would.
         String name = "dockerd" + (runs.size() + 1);
         String script = """
                 %3$s && hostname %4$s && rm -rf %1$s/pid %1$s/exec %1$s/restart %1$s/stop || exit
@@ -113,8 +117,9 @@ public final class Dockerd extends Engine implements AutoCloseable {
     }
 
     /**
-     * What an engine finds in the root of another distribution: the kernel's own file systems, and the folder of its host. The
-     * root becomes that of the mount namespace, since what a container does not pivot away from nobody can enter it later.
+     * Returns the commands that switch to another distribution's root, with the kernel's file systems and the host's
+     * directory mounted inside. They use pivot_root rather than chroot, because a process that enters a mount namespace
+     * later, as {@code docker exec} does, starts at the root of that namespace.
      */
     private String pivotRootScript(Path root) {
         return """
@@ -124,13 +129,13 @@ public final class Dockerd extends Engine implements AutoCloseable {
                 cd %1$s && pivot_root . mnt && cd / && umount -l /mnt/proc /mnt/sys /mnt/dev""".formatted(root, host.directory());
     }
 
-    /** Waits until the engine answers and has the test image. */
+    /** Waits until the engine responds and has the test image. */
     public void awaitReady() {
         awaitAnswer();
         importImage();
     }
 
-    /** Waits until the engine answers, which is when systemd starts the units that are ordered after it. */
+    /** Waits until the engine responds. On a real host, this is when systemd starts the units ordered after it. */
     public void awaitAnswer() {
         Await.until("the Docker engine of " + host, Await.LIMIT, () -> {
             if (!process().isAlive()) {
@@ -150,21 +155,27 @@ public final class Dockerd extends Engine implements AutoCloseable {
         awaitReady();
     }
 
-    /** The same without waiting. */
+    /** Like {@link #restart}, but does not wait. */
     public void relaunch(Lab lab) {
         kill();
-        // A socket with unsent data keeps a dead container's address on the bridge for 100 s. A reboot leaves nothing
-        // of it.
+        // A socket with unsent data keeps a dead container's interface, and thus its address, on the bridge for 100 s.
+        // A real reboot would remove it.
         host.exec("sh", "-c", "ip -br link show master docker_gwbridge | cut -d@ -f1 | xargs -rn1 ip link del; true");
         run(lab);
     }
 
-    /** A line for an agent's section {@code swarm} with which it can restart this engine, as {@code systemctl restart docker} does. */
+    /**
+     * Returns a setting for the agent's {@code swarm} section that lets it restart this engine, in place of
+     * {@code systemctl restart docker}.
+     */
     public String restartSetting() {
         return "heal.restart-docker = [\"/bin/sh\", \"%s\"]".formatted(directory.resolve(RESTART_SCRIPT));
     }
 
-    /** The engine's process id counts only in its own namespace, and changes with each restart. */
+    /**
+     * The script reads the daemon's PID from its PID file, because it changes with each restart. It has to enter the
+     * engine's PID namespace, because the PID is only valid there.
+     */
     private void writeRestartScript() {
         String script = """
                 cd %s && touch restart && date +%%s >>restarts && nsenter --pid=/proc/%d/ns/pid_for_children \
@@ -177,20 +188,20 @@ public final class Dockerd extends Engine implements AutoCloseable {
         }
     }
 
-    /** The network namespace of its ingress load balancer, as a file. */
+    /** Returns the path of the network namespace that contains the ingress load balancer. */
     public Path ingressNamespace() {
         return Path.of("/proc/" + pid() + "/root" + directory + "/exec/netns/ingress_sbox");
     }
 
-    /** Shuts the engine down in order, as {@code systemctl stop docker} does. */
+    /** Shuts the engine down gracefully, as {@code systemctl stop docker} does. */
     public void stop() {
-        // As in systemd, a stop cancels a restart that is under way.
+        // As with systemd, stopping cancels a restart that is in progress.
         host.write("engine/stop", "");
         signalEngine("TERM");
         process().awaitExit(Await.LIMIT);
     }
 
-    /** Ends only the daemon with this signal, and has it started again as systemd would. Does not wait. */
+    /** Sends the signal to the daemon only, which is then restarted as it would be by systemd. Does not wait. */
     public void restartDaemon(String signal) {
         host.write("engine/restart", "");
         signalEngine(signal);
@@ -199,13 +210,13 @@ public final class Dockerd extends Engine implements AutoCloseable {
     /** Sends a signal to the engine and to every process of its containers. */
     public void signalWithContainers(String signal) {
         List<String> command = new ArrayList<>(List.of("kill", "-s", signal, "--"));
-        // The namespace's first process is left out, because unshare would stop along with it.
+        // Skip PID 1 of the namespace, because unshare would stop itself if that process were stopped.
         initProcess().flatMap(ProcessHandle::descendants).forEach(each -> command.add(Long.toString(each.pid())));
-        // It fails if one of them has just ended.
+        // Ignore the exit status, because kill fails if one of the processes has just exited.
         Command.run(Await.LIMIT, command);
     }
 
-    /** Returns the path under which an engine finds a file of this machine. */
+    /** Returns the path at which an engine sees a file of this machine. */
     public static String pathOf(Path file) {
         try {
             return ROOT.isPresent() ? "/mnt" + file.toRealPath() : file.toString();
@@ -214,12 +225,12 @@ public final class Dockerd extends Engine implements AutoCloseable {
         }
     }
 
-    /** Kills the engine with its containers at once. */
+    /** Kills the engine and its containers immediately. */
     public void kill() {
         process().close();
     }
 
-    /** Stops its CPU time without ending it: it keeps its connections and answers nothing. */
+    /** Freezes the daemon with SIGSTOP. Its connections stay open, but it no longer responds. */
     public void pause() {
         signalEngine("STOP");
     }
@@ -229,7 +240,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
         signalEngine("CONT");
     }
 
-    /** The process id of {@code dockerd} itself. */
+    /** Returns the PID of {@code dockerd} itself, as seen from this machine. */
     public long pid() {
         return Await.value(
                 "the daemon of " + host,
@@ -250,7 +261,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
         Command.run("kill", "-s", signal, "--", Long.toString(pid())).orThrow();
     }
 
-    /** Where it keeps what it has. */
+    /** Returns Docker's data directory. */
     public Path data() {
         return directory.resolve("data");
     }
@@ -260,14 +271,14 @@ public final class Dockerd extends Engine implements AutoCloseable {
         return host.read(data().resolve("volumes", volume, "_data", file).toString());
     }
 
-    /** The process of its latest run. */
+    /** Returns the process of the most recent run. */
     public LabProcess process() {
         return runs.getLast();
     }
 
     /**
-     * Every call that could have changed something, as {@code METHOD /path}, in the order of the engine's log. Running a program in a container is
-     * none: agents look names up that way.
+     * Returns the API calls that could have changed something, as {@code METHOD /path}, in the order of Docker's log.
+     * Exec calls are omitted, because agents use them for read-only name lookups in containers.
      */
     public List<String> mutatingCalls() {
         List<String> calls = new ArrayList<>();
@@ -286,7 +297,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
         return calls;
     }
 
-    /** How many calls to force a new cluster the engine has received, from its log. */
+    /** Returns how many requests to force a new cluster the engine has received, according to its log. */
     public long forceCalls() {
         return runs.stream()
                 .flatMap(run -> run.lines().stream())
@@ -294,7 +305,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
                 .count();
     }
 
-    /** Returns as soon as its present run has received a call to force a new cluster. */
+    /** Waits until the current run has received a request to force a new cluster. */
     public void awaitForceCall(Duration limit) {
         AtomicInteger read = new AtomicInteger();
         Await.until("a force on " + host, limit, () -> {
@@ -304,7 +315,10 @@ public final class Dockerd extends Engine implements AutoCloseable {
         });
     }
 
-    /** When it was forced, told to leave, or restarted by way of {@link #restartSetting}. */
+    /**
+     * Returns the times at which the engine was told to force a new cluster or to leave the Swarm, or was restarted
+     * through {@link #restartSetting}.
+     */
     public List<Instant> disruptiveActions() {
         Stream<Instant> calls = runs.stream()
                 .flatMap(run -> run.lines().stream())
@@ -317,7 +331,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
         return Stream.concat(calls, restarts).sorted().toList();
     }
 
-    /** How many requests its API has received. */
+    /** Returns how many API requests the engine has received. */
     public long requests() {
         return runs.stream()
                 .flatMap(run -> run.lines().stream())

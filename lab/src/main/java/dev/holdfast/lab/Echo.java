@@ -7,8 +7,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
 /**
- * Answers datagrams on a host. The answer comes from the host's own address even when the question went to a virtual one,
- * so it tells who holds that.
+ * A UDP echo server for {@link Probe}. It replies from the host's own address even if the request was sent to a VIP,
+ * which tells the client which host owns the VIP.
  */
 final class Echo implements AutoCloseable {
     static final int PORT = 7007;
@@ -28,7 +28,7 @@ final class Echo implements AutoCloseable {
                 socket.receive(packet);
                 socket.send(packet);
             } catch (IOException e) {
-                // Closed, or no way back at the moment (a cut link): the next question may fare better.
+                // Either the socket was closed, which ends the loop, or the link is down and may come back.
             }
         }
     }

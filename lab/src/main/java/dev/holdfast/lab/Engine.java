@@ -33,22 +33,21 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
     /** Returns the contents of a file in a named volume, or an empty string if there is no such file. */
     public abstract String readVolume(String volume, String file);
 
-    /** The host it runs on. */
     public Host host() {
         return host;
     }
 
-    /** The version it tells, for example {@code 20.10.24}. */
+    /** Returns Docker's version, such as {@code 20.10.24}. */
     public String version() {
         return get("/version").path("Version").asText("unknown").replaceFirst("\\+.*", "");
     }
 
-    /** Its socket, as {@code docker -H} and an agent's {@code docker-host} want it. */
+    /** Returns the URL of the socket, in the form that {@code docker -H} and the {@code docker-host} setting take. */
     public String url() {
         return "unix://" + socket;
     }
 
-    /** Runs the docker command line against this engine and returns what it printed. */
+    /** Runs the Docker CLI against this engine, and returns its output. Throws if the command fails. */
     public String docker(String... arguments) {
         return Command.run(Await.LIMIT, dockerCommand(arguments))
                 .orThrow()
@@ -56,7 +55,7 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
                 .strip();
     }
 
-    /** Runs the docker command line against this engine and tells whether it succeeded. */
+    /** Runs the Docker CLI against this engine, and returns whether it succeeded. */
     public boolean dockerSucceeds(String... arguments) {
         return Command.run(Await.LIMIT, dockerCommand(arguments)).ok();
     }
@@ -67,10 +66,13 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
         return command;
     }
 
-    /** What the API answers to a GET, for example of {@code /info}; a missing node if it fails or takes over 3 s. */
+    /**
+     * Sends a GET request to the Docker API, such as {@code /info}. Returns a {@link MissingNode} if the request fails
+     * or takes more than 3 s.
+     */
     public JsonNode get(String path) {
         try {
-            // Less than the 20 s that an engine thinks during an election: who polls wants the news, not that answer.
+            // During a leader election, Docker blocks for up to 20 s. Callers poll, so a quick failure is more useful.
             Http.Response response = Http.get(socket, path, 3_000);
             return response.status() == 200 ? JSON.readTree(response.body()) : MissingNode.getInstance();
         } catch (JsonProcessingException e) {

@@ -4,9 +4,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Runs the files under {@code examples}. No registry can be asked, so the images are made of this machine's nginx and dnsmasq. */
+/**
+ * Runs the files in the {@code examples} directory. The lab cannot reach a registry, so the images are built from this
+ * machine's nginx and dnsmasq.
+ */
 public final class Examples {
-    /** The address that the examples claim. */
+    /** The service VIP that the examples use. */
     public static final String ADDRESS = "10.77.0.80";
     /** The service of the nginx example. */
     public static final String NGINX = "site_nginx";
@@ -15,7 +18,7 @@ public final class Examples {
 
     private Examples() {}
 
-    /** Deploys the stack at the first engine, and waits until it is healthy on all. */
+    /** Deploys the nginx stack through the first engine, and waits until every engine has a healthy container. */
     public static void deployNginx(List<Dockerd> engines) {
         engines.forEach(
                 engine -> makeImage(engine, "nginx", NGINX_IMAGE, "-c 'CMD [\"nginx\", \"-g\", \"daemon off;\"]'"));
@@ -26,14 +29,14 @@ public final class Examples {
         engines.forEach(Examples::awaitHealthy);
     }
 
-    /** Starts the name server with Compose, and waits until it is healthy. */
+    /** Starts the DNS server with Compose, and waits until it is healthy. */
     public static void composeDnsmasq(Dockerd engine) {
         makeImage(engine, "dnsmasq", "example-dnsmasq", "");
         shell(engine, "docker-compose -f '" + file("examples/dnsmasq/compose.yaml") + "' up -d --no-build");
         awaitHealthy(engine);
     }
 
-    /** {@return the id of the example's container, once it is healthy} */
+    /** Waits until the engine has a healthy container, and returns its ID. */
     public static String awaitHealthy(Dockerd engine) {
         return Await.value(
                 "a healthy container on " + engine.host(),
@@ -46,7 +49,7 @@ public final class Examples {
                         .orElse(null));
     }
 
-    /** Kills a program behind the engine's back: {@code docker kill} would announce it. */
+    /** Kills a program without Docker's involvement. {@code docker kill} would emit an event that warns the agent. */
     public static void crash(Dockerd engine, String program) {
         ProcessHandle.of(engine.process().pid())
                 .orElseThrow()
@@ -76,7 +79,7 @@ public final class Examples {
                 .exec(Await.LIMIT, "env", "DOCKER_HOST=" + engine.url(), "ADDRESS=" + ADDRESS, "sh", "-ec", script);
     }
 
-    /** Tests run in the module's folder, the bench in the clone's. */
+    /** Resolves a path in the repository. Tests run in the module's directory, and benchmarks in the root. */
     static Path file(String name) {
         return Path.of(Files.isDirectory(Path.of("examples")) ? "." : "..", name)
                 .toAbsolutePath();

@@ -17,15 +17,17 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * FRR's vrrpd on a lab host, with the zebra it needs and files of its own so that any number run on one machine.
+ * FRR's VRRP daemon on a lab host, together with the zebra daemon that it needs. Each instance has its own files, so
+ * that several can run on one machine.
  *
- * <p>It never adds or removes an address: the virtual ones are on a macvlan with the virtual MAC all the time, and zebra
- * takes that card's carrier away ("protodown") while the virtual router is not Master. {@link Host#holds} knows that.
+ * <p>Unlike Holdfast and keepalived, FRR never adds or removes a VIP. The VIPs stay on a macvlan interface with the
+ * virtual MAC address, which zebra sets to "protodown" unless the virtual router is Master. {@link Host#holds} takes
+ * that into account.
  */
 public final class Frr implements AutoCloseable {
     /**
-     * The package is only unpacked, so its user and groups are missing. The programs run as root, which they accept if
-     * it is in their groups, and keep their state in folders of their own.
+     * A wrapper that runs an FRR daemon as root, with private state directories. The package is unpacked rather than
+     * installed, so its user and groups do not exist. FRR accepts root as long as it is a member of {@code frrvty}.
      */
     private static final String AS_ROOT = """
             printf 'root:x:0:\\nfrrvty:x:1:root\\n' >"$0/group" && mount --bind "$0/group" /etc/group &&
@@ -43,16 +45,16 @@ public final class Frr implements AutoCloseable {
     private final LabProcess vrrpd;
 
     /**
-     * What it is told.
+     * The configuration of a virtual router.
      *
-     * @param id the virtual router id, 1..255
+     * @param id the virtual router ID, from 1 to 255
      * @param version 2 or 3
-     * @param priority 1..254
-     * @param intervalMillis the advertisement interval: whole seconds in version 2, tens of milliseconds in version 3
-     * @param addresses the virtual addresses with prefix lengths, all of one family
+     * @param priority from 1 to 254
+     * @param intervalMillis the advertisement interval, in whole seconds for version 2 and in multiples of 10 ms for
+     *     version 3
+     * @param addresses the VIPs with their prefix lengths, all of the same address family
      */
     public record VirtualRouter(int id, int version, int priority, int intervalMillis, List<String> addresses) {
-        /** Copies the list. */
         public VirtualRouter {
             addresses = List.copyOf(addresses);
         }
@@ -61,7 +63,7 @@ public final class Frr implements AutoCloseable {
             return addresses.getFirst().contains(":");
         }
 
-        /** The MAC address that belongs to the virtual router (RFC 9568 section 7.3). */
+        /** Returns the virtual router's MAC address (RFC 9568, section 7.3). */
         public String mac() {
             return String.format(Locale.ROOT, "00:00:5e:00:%02x:%02x", isIpv6() ? 2 : 1, id);
         }
@@ -95,9 +97,7 @@ public final class Frr implements AutoCloseable {
         this.vrrpd = vrrpd;
     }
 
-    /**
-     * Makes the network card it needs, as new, starts it and waits until it is Backup or Master.
-     */
+    /** Recreates the macvlan interface, starts FRR, and waits until it is Backup or Master. */
     public static Frr start(Host host, VirtualRouter router) {
         createMacvlan(host, router);
         String run = "frr" + System.nanoTime();
@@ -111,7 +111,7 @@ public final class Frr implements AutoCloseable {
         host.write(run + "/vrrpd.conf", router.config(host.interfaceName()));
 
         LabProcess zebra = launch(host, run, directory, "zebra");
-        // A vrrpd that finds no zebra tries again after ten seconds only.
+        // Start vrrpd only once zebra is listening, because it would otherwise wait ten seconds to reconnect.
         Await.until("zebra of " + host, Await.LIMIT, () -> Files.exists(directory.resolve("zserv.api")));
         Frr frr = new Frr(host, router, directory, zebra, launch(host, run, directory, "vrrpd"));
         Await.until(
@@ -139,16 +139,16 @@ public final class Frr implements AutoCloseable {
                 "--log=stdout");
     }
 
-    /** The card that FRR looks for by its MAC, and that bears the virtual addresses. */
+    /** Creates the interface that carries the VIPs. FRR finds it by its MAC address. */
     private static void createMacvlan(Host host, VirtualRouter router) {
         String macvlan = router.macvlan();
-        // The addresses of a Backup are local ones too: without this it would answer ARP for them with its own MAC.
+        // The VIPs are local addresses even on a Backup, which would otherwise answer ARP requests for them.
         host.exec("sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore");
         host.succeeds("ip", "link", "del", macvlan);
         host.exec("ip", "link", "add", macvlan, "link", host.interfaceName(), "type", "macvlan", "mode", "bridge");
         host.exec("ip", "link", "set", macvlan, "address", router.mac());
-        // Over IPv6 FRR sends from this card's link-local address. Derived from the MAC, as is the default, it would be
-        // the same on all routers.
+        // For IPv6, FRR sends from this interface's link-local address. By default, that address is derived from the
+        // virtual MAC address, and would be the same on all routers.
         host.exec("ip", "link", "set", macvlan, "addrgenmode", router.isIpv6() ? "random" : "none");
         for (String address : router.addresses()) {
             List<String> add = new ArrayList<>(List.of("ip", "addr", "add", address, "dev", macvlan));
@@ -160,7 +160,7 @@ public final class Frr implements AutoCloseable {
         host.exec("ip", "link", "set", macvlan, "up");
     }
 
-    /** What {@code show vrrp json} tells about the virtual router and its family; missing while it does not answer. */
+    /** Returns the router's part of {@code show vrrp json}, or a missing node if vrrpd does not respond. */
     private JsonNode queryStatus() {
         try {
             return JSON.readTree(vty("show vrrp json")).path(0).path(router.isIpv6() ? "v6" : "v4");
@@ -169,7 +169,10 @@ public final class Frr implements AutoCloseable {
         }
     }
 
-    /** Sends commands as vtysh does, which itself needs its PAM file installed. Returns the last answer. */
+    /**
+     * Sends commands to vrrpd's VTY socket, and returns the last response. This replaces vtysh, which only works if its
+     * PAM configuration is installed.
+     */
     private String vty(String... commands) throws IOException {
         try (SocketChannel socket = SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve("vrrpd.vty")))) {
             InputStream in = new BufferedInputStream(Channels.newInputStream(socket));
@@ -180,36 +183,36 @@ public final class Frr implements AutoCloseable {
                 for (int next = in.read(); next > 0; next = in.read()) {
                     response.append((char) next);
                 }
-                // An answer ends with three zeros and a status.
+                // A response ends with three zero bytes and a status byte. The loop has consumed the first zero.
                 in.skipNBytes(3);
             }
             return response.toString();
         }
     }
 
-    /** What it says it is: {@code Initialize}, {@code Backup} or {@code Master}; empty while it does not answer. */
+    /** Returns {@code Initialize}, {@code Backup} or {@code Master}, or an empty string if vrrpd does not respond. */
     public String state() {
         return queryStatus().path("status").asText();
     }
 
-    /** Waits until it says it is that. */
+    /** Waits until FRR reports the given state. */
     public void awaitState(String state, Duration limit) {
         Await.until("FRR of " + host + " to be " + state, limit, () -> state().equals(state));
     }
 
-    /** How many adverts it has taken since its start; those it refuses it neither counts nor logs. */
+    /** Returns how many advertisements FRR has accepted. It neither counts nor logs those that it rejects. */
     public long advertsReceived() {
         return queryStatus().path("stats").path("adverRx").asLong();
     }
 
-    /** The process that speaks VRRP: its log, its signals. */
+    /** Returns the vrrpd process. */
     public LabProcess process() {
         return vrrpd;
     }
 
     /**
-     * Ends it as an administrator would: it resigns, and zebra takes the card's carrier away. By a signal alone vrrpd may be
-     * gone before zebra has read that it should, and the address stays in use.
+     * Stops FRR gracefully, so that it resigns and zebra sets the interface to protodown. A signal alone is not enough,
+     * because vrrpd may exit before zebra has read that request, which would leave the VIPs in use.
      */
     public void stop() {
         try {
@@ -233,7 +236,7 @@ public final class Frr implements AutoCloseable {
         zebra.awaitExit(Await.LIMIT);
     }
 
-    /** Kills it: its card stays as it was, and a Master's address answers on. */
+    /** Kills FRR. The interface keeps its state, so a Master's VIPs remain reachable. */
     public void kill() {
         vrrpd.close();
         zebra.close();

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 
-/** A test host: a network namespace with one network card on the lab's switch, and a folder for its files. */
+/** A test host, which consists of a network namespace with an interface on the lab's switch, and a directory. */
 public final class Host {
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -39,9 +39,9 @@ public final class Host {
     }
 
     /**
-     * Gives the host one more network card on the switch; the card is up when this returns.
+     * Connects an additional interface to the switch, and brings it up.
      *
-     * @param cidr its address, for example {@code 10.77.0.50/24}
+     * @param cidr the interface's address, such as {@code 10.77.0.50/24}
      */
     public Link attach(String newInterface, String cidr) {
         String port = lab.nextPort();
@@ -68,42 +68,41 @@ public final class Host {
         return new Link(lab.switchNamespace(), port);
     }
 
-    /** Makes the (first) network card anew after its {@link #link()} was removed: same name and address, another MAC. */
+    /** Recreates the primary interface after {@link Link#remove}, with the same name and address but a new MAC. */
     public void restoreLink() {
         link = attach(interfaceName, cidr);
     }
 
-    /** Its name in the lab. */
     public String name() {
         return name;
     }
 
-    /** The name of its network namespace, as {@code ip netns} shows it. */
+    /** Returns the name of the network namespace, as {@code ip netns} shows it. */
     public String namespace() {
         return namespace;
     }
 
-    /** The name of its (first) network card. */
+    /** Returns the name of the primary interface. */
     public String interfaceName() {
         return interfaceName;
     }
 
-    /** Its own address, without a prefix length. */
+    /** Returns the host's own IP address, without a prefix length. */
     public String address() {
         return address;
     }
 
-    /** A folder for its files; goes away with the lab. */
+    /** Returns the directory for the host's files, which is deleted when the lab is closed. */
     public Path directory() {
         return directory;
     }
 
-    /** The cable of its (first) network card. */
+    /** Returns the cable of the primary interface. */
     public Link link() {
         return link;
     }
 
-    /** Writes a file into the host's folder. */
+    /** Writes a file to the host's directory. */
     public Path write(String fileName, String text) {
         try {
             return Files.writeString(directory.resolve(fileName), text);
@@ -112,12 +111,12 @@ public final class Host {
         }
     }
 
-    /** Writes a script into the host's folder that anybody may run. */
+    /** Writes a script to the host's directory, and makes it executable for all users. */
     public Path writeScript(String fileName, String text) {
         return setPermissions(write(fileName, text), "rwxr-xr-x");
     }
 
-    /** Writes a file into the host's folder that its owner alone may read. */
+    /** Writes a file to the host's directory, and makes it readable only by its owner. */
     public Path writeSecret(String fileName, String text) {
         return setPermissions(write(fileName, text), "rw-------");
     }
@@ -130,7 +129,7 @@ public final class Host {
         }
     }
 
-    /** Reads a file of the host's folder; empty if it is not there. */
+    /** Returns the contents of a file in the host's directory, or an empty string if there is no such file. */
     public String read(String fileName) {
         try {
             Path file = directory.resolve(fileName);
@@ -141,7 +140,7 @@ public final class Host {
     }
 
     /**
-     * Runs a command on the host to its end.
+     * Runs a command on the host to completion.
      *
      * @return its standard output
      * @throws LabException if it fails or takes longer than {@link Await#LIMIT}
@@ -150,36 +149,36 @@ public final class Host {
         return exec(Await.LIMIT, command);
     }
 
-    /** The same with another time limit. */
+    /** Like {@link #exec(String...)}, with a custom timeout. */
     public String exec(Duration limit, String... command) {
         return Command.run(limit, inside(List.of(command)), directory).orThrow().out();
     }
 
-    /** Runs a command on this host and gives all that came of it, failure included. */
+    /** Runs a command on the host, and returns its result even if it fails. */
     Command.Output run(String... command) {
         return run(Await.LIMIT, command);
     }
 
-    /** The same for what takes longer. */
+    /** Like {@link #run(String...)}, with a custom timeout. */
     Command.Output run(Duration limit, String... command) {
         return Command.run(limit, inside(List.of(command)), directory);
     }
 
-    /** Runs a command on the host to its end and tells whether it succeeded. */
+    /** Runs a command on the host, and returns whether it succeeded. */
     public boolean succeeds(String... command) {
         return Command.run(Await.LIMIT, inside(List.of(command)), directory).ok();
     }
 
     /**
-     * Starts a process on the host; the lab ends it when it closes.
+     * Starts a process on the host. It is killed when the lab is closed.
      *
-     * @param processName for the log file and dumps; unique on the host
+     * @param processName names the process in its log file and in dumps, and must be unique on this host
      */
     public LabProcess start(String processName, String... command) {
         return start(processName, List.of(command), List.of());
     }
 
-    /** The same with entries {@code NAME=value} added to its environment. */
+    /** Like {@link #start(String, String...)}, with additional environment variables as {@code NAME=value}. */
     public LabProcess start(String processName, List<String> command, List<String> environment) {
         LabProcess process = LabProcess.start(
                 name + "/" + processName, inside(command), directory, directory.resolve(processName + ".log"), environment);
@@ -187,7 +186,7 @@ public final class Host {
         return process;
     }
 
-    /** Runs a task in a thread of its own whose sockets belong to this host. */
+    /** Runs a task on a new thread in the host's network namespace, so that its sockets belong to this host. */
     public <T> T call(Callable<T> task) {
         return NetNs.call(namespacePath(), task);
     }
@@ -197,10 +196,10 @@ public final class Host {
     }
 
     private List<String> inside(List<String> command) {
-        // Not "ip netns exec": that remounts /sys and hides the cgroups from an engine.
+        // Avoid "ip netns exec", because it remounts /sys, which hides the cgroups from Docker.
         List<String> full = new ArrayList<>(List.of("nsenter", "--net=" + namespacePath(), "--"));
         if (Files.exists(Path.of("/run/docker.sock"))) {
-            // An agent would take this machine's Docker for that of its host, and might act on its Swarm.
+            // Hide this machine's Docker socket. An agent would otherwise connect to it, and might modify a real Swarm.
             full.addAll(List.of(
                     "unshare",
                     "--mount",
@@ -214,12 +213,12 @@ public final class Host {
         return full;
     }
 
-    /** Whether the address is on one of the host's network cards now. */
+    /** Returns whether the address is currently assigned to one of the host's interfaces. */
     public boolean holds(String ip) {
         return addresses().contains(ip);
     }
 
-    /** All addresses of the host now, without prefix lengths; not those of a card whose carrier a program holds back. */
+    /** Returns the host's addresses without prefix lengths, except those on interfaces that are protodown. */
     public List<String> addresses() {
         List<String> addresses = new ArrayList<>();
         for (JsonNode device : json("addr", "show")) {
@@ -233,7 +232,7 @@ public final class Host {
         return addresses;
     }
 
-    /** The hardware address of its (first) network card, in lower case with colons. */
+    /** Returns the MAC address of the primary interface, in lowercase with colons. */
     public String mac() {
         return json("link", "show", "dev", interfaceName)
                 .path(0)
@@ -241,7 +240,7 @@ public final class Host {
                 .asText();
     }
 
-    /** Which hardware address this host would send to for an address of its network; empty without a usable entry. */
+    /** Returns the MAC address for the given IP in this host's neighbor table, if there is a usable entry. */
     public Optional<String> neighbor(String ip) {
         String mac = json("neigh", "show", ip).path(0).path("lladdr").asText("");
         return mac.isEmpty() ? Optional.empty() : Optional.of(mac);

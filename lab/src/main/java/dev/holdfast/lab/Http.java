@@ -18,32 +18,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The least of HTTP that is needed to ask an agent or an engine: one GET a connection, version 1.0, so that no pool of
- * connections mixes up hosts that have the same addresses in different namespaces.
+ * A minimal HTTP/1.0 client for querying agents and Docker. It opens a new connection for each request, because a
+ * connection pool would confuse hosts that have the same address in different network namespaces.
  */
 final class Http {
-    /** How long an agent may take to answer, on a machine where all cores are in use. */
+    /** How long an agent may take to respond when all of the machine's CPUs are busy. */
     private static final Duration TCP_LIMIT = Duration.ofSeconds(20);
 
     private Http() {}
 
-    /**
-     * An answer.
-     *
-     * @param status 200 and so on
-     * @param body everything after the headers
-     */
+    /** An HTTP response. */
     record Response(int status, String body) {}
 
-    /** Must run on a thread of the host that is asked. */
+    /** Sends a request to localhost. Must be called through {@link Host#call} on the host to be queried. */
     static Response getLocal(int port, String path) throws IOException {
         return get(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), path, TCP_LIMIT);
     }
 
     /**
-     * Must run on a thread of the host that asks.
+     * Sends a request over TCP. Must be called through {@link Host#call} on the host that acts as the client.
      *
-     * @param limit for the connection, and for each part of the answer
+     * @param limit the timeout for connecting, and for each read
      */
     static Response get(InetSocketAddress server, String path, Duration limit) throws IOException {
         try (Socket socket = new Socket()) {

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** A real keepalived on a lab host, with files of its own so that any number run on one machine. */
+/** A real keepalived on a lab host. Each instance has its own files, so that several can run on one machine. */
 public final class Keepalived implements AutoCloseable {
-    /** The installed one, or the binary that the environment variable KEEPALIVED names. */
+    /** The binary that the environment variable {@code KEEPALIVED} specifies, or else the installed one. */
     private static final String PROGRAM = Optional.ofNullable(System.getenv("KEEPALIVED"))
             .filter(path -> !path.isBlank())
             .orElse("keepalived");
@@ -19,9 +19,9 @@ public final class Keepalived implements AutoCloseable {
     }
 
     /**
-     * Starts it and waits until it is BACKUP.
+     * Starts keepalived, and waits until it is BACKUP.
      *
-     * @param config the text of its keepalived.conf
+     * @param config the contents of keepalived.conf
      */
     public static Keepalived start(Host host, String config) {
         Keepalived keepalived = launch(host, config, "--log-detail");
@@ -30,9 +30,10 @@ public final class Keepalived implements AutoCloseable {
     }
 
     /**
-     * Starts it and does not wait.
+     * Starts keepalived without waiting for it.
      *
-     * @param options more of them, such as {@code --log-detail}, which costs it more than everything else it does
+     * @param options additional options. Benchmarks should avoid {@code --log-detail}, which uses more CPU time than
+     *     everything else that keepalived does
      */
     public static Keepalived launch(Host host, String config, String... options) {
         String run = "keepalived" + System.nanoTime();
@@ -44,9 +45,9 @@ public final class Keepalived implements AutoCloseable {
     }
 
     /**
-     * The command that starts it in the foreground, with its log on the console and files of its own; more options may follow.
+     * Returns the command that runs keepalived in the foreground and logs to the console. Callers may add options.
      *
-     * @param run what its files begin with
+     * @param run the prefix for the names of its PID files
      */
     public static List<String> command(Path directory, String run) {
         List<String> command = new ArrayList<>(List.of(
@@ -55,7 +56,7 @@ public final class Keepalived implements AutoCloseable {
                 "--log-console",
                 "--pid=" + directory.resolve(run + ".pid"),
                 "--vrrp_pid=" + directory.resolve(run + ".vrrp.pid")));
-        // Only a build that can also balance load knows these.
+        // These options only exist in builds with load-balancing support.
         String help = Command.run(PROGRAM, "--help").err();
         if (help.contains("--vrrp ")) {
             command.add("--vrrp");
@@ -67,9 +68,9 @@ public final class Keepalived implements AutoCloseable {
     }
 
     /**
-     * Starts it on a Swarm's host, for the address that agents would have, and does not wait.
+     * Starts keepalived on a Swarm host with {@link AgentCluster#VIP}, without waiting for it.
      *
-     * @param forces whether it has the notify script that forces a new cluster
+     * @param forces whether to add a notify script that forces a new cluster
      */
     public static Keepalived launchOnSwarmHost(Dockerd engine, int priority, boolean forces) {
         Host host = engine.host();
@@ -93,7 +94,7 @@ public final class Keepalived implements AutoCloseable {
         return launch(host, config);
     }
 
-    /** What notify scripts of this kind do. keepalived gives it GROUP or INSTANCE, the name and the new state. */
+    /** Writes a typical recovery script. keepalived passes it GROUP or INSTANCE, the name, and the new state. */
     private static Path script(Dockerd engine) {
         return engine.host().writeScript("notify.sh", """
                         #!/bin/sh
@@ -105,19 +106,19 @@ public final class Keepalived implements AutoCloseable {
                         engine.url(), engine.host().address()));
     }
 
-    /** The version it tells, for example {@code v2.2.7}. */
+    /** Returns keepalived's version, such as {@code v2.2.7}. */
     public static String version() {
-        // It speaks of itself on standard error: "Keepalived v2.2.7 (01/16,2022)".
+        // keepalived prints its version to stderr, as in "Keepalived v2.2.7 (01/16,2022)".
         String[] words = Command.run(PROGRAM, "--version").orThrow().err().split("\\s+", 3);
         return words.length < 2 ? "unknown" : words[1];
     }
 
-    /** The process: its log, its signals. */
+    /** Returns the process, to read its log or send it signals. */
     public LabProcess process() {
         return process;
     }
 
-    /** Ends it as an administrator would: it resigns and takes its addresses away. */
+    /** Stops keepalived gracefully, so that it resigns and removes its VIPs. */
     public void stop() {
         process.signal("TERM");
         process.awaitExit(Await.LIMIT);

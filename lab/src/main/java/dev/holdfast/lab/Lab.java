@@ -17,15 +17,19 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A small network of test hosts on this machine: one network namespace a host, and a switch in a namespace of its own.
- * Nothing of it touches the machine's own network. Closing the lab removes everything, and so does the end of the JVM;
- * what a killed JVM left is removed by the next lab that starts. Any number of labs run beside each other: each has
- * its own id in all its names, and inside they are alike (network 10.77.0.0/24, gateway 10.77.0.1).
+ * A small network of test hosts on this machine. Each host is a network namespace, and the switch that connects them is
+ * a bridge in another namespace, so the machine's own network is never touched.
+ *
+ * <p>Everything is removed when the lab is closed or the JVM exits. If the JVM is killed, the next lab that starts
+ * cleans up after it.
+ *
+ * <p>Labs can run concurrently, because their namespaces, directories and cgroups are named after a unique ID. They all
+ * use the subnet 10.77.0.0/24 and the gateway 10.77.0.1.
  */
 public final class Lab implements AutoCloseable {
     static final Path NAMESPACES = Path.of("/run/netns");
 
-    /** The address of {@link #gateway()}, and every host's default route whether it is there or not. */
+    /** The address of {@link #gateway()}. It is every host's default route, even if the lab has no gateway host. */
     public static final String GATEWAY = "10.77.0.1";
 
     private static final String DIRECTORY_PREFIX = "holdfast-lab-";
@@ -48,18 +52,18 @@ public final class Lab implements AutoCloseable {
     }
 
     /**
-     * Makes an empty lab: a switch, no hosts.
+     * Creates a lab with a switch and no hosts.
      *
-     * @throws LabException naming everything that is missing on this machine
+     * @throws LabException if this machine lacks prerequisites, all of which the message lists
      */
     public static Lab create() {
         return create("test");
     }
 
     /**
-     * The same with a word that says what the lab is for; {@link #findJvms} finds labs by it.
+     * Creates a lab with a label, by which {@link #findJvms} can find it.
      *
-     * @param purpose one word
+     * @param purpose a single word
      */
     public static Lab create(String purpose) {
         Preflight.require();
@@ -82,17 +86,18 @@ public final class Lab implements AutoCloseable {
                     ThreadLocalRandom.current().nextInt(36 * 36 * 36, 36 * 36 * 36 * 36), Character.MAX_RADIX);
             Path directory = base.resolve(DIRECTORY_PREFIX + id);
             try {
-                // Complete before it gets its name: a folder without an owner would look like a dead lab's.
+                // Write the owner file before the directory gets its final name, because sweep() removes a lab
+                // directory that has no owner.
                 Path staging = Files.createTempDirectory(base, ".holdfast-lab-draft");
                 ProcessHandle me = ProcessHandle.current();
                 Files.writeString(
                         staging.resolve(OWNER_FILE), me.pid() + " " + startTicks(me.pid()) + " " + purpose + "\n");
-                // Hooks and scripts of the hosts may run as other users.
+                // Hooks and scripts on the hosts may run as other users.
                 Command.run("chmod", "755", staging.toString()).orThrow();
                 Files.move(staging, directory, StandardCopyOption.ATOMIC_MOVE);
                 return new Lab(id, directory);
             } catch (FileAlreadyExistsException e) {
-                // Another lab has this id.
+                // Another lab has this ID, so try again with a new one.
             } catch (IOException e) {
                 throw new LabException("cannot make the lab's folder below " + base, e);
             }
@@ -106,7 +111,8 @@ public final class Lab implements AutoCloseable {
     private void makeSwitch() {
         String namespace = switchNamespace();
         Command.run("ip", "netns", "add", namespace).orThrow();
-        // Snooping would hold multicast back from ports that have not asked for it yet.
+        // Disable multicast snooping, which would withhold advertisements from ports that have not joined the group
+        // yet.
         Command.run(
                         "ip",
                         "-n",
@@ -123,11 +129,11 @@ public final class Lab implements AutoCloseable {
                         "forward_delay",
                         "0")
                 .orThrow();
-        // Promiscuous, so that a sniffer on the bridge sees what is forwarded between two ports as well.
+        // Promiscuous mode lets a sniffer on the bridge also see frames that are forwarded between two ports.
         Command.run("ip", "-n", namespace, "link", "set", "br0", "up", "promisc", "on")
                 .orThrow();
-        // A switch is no firewall. Where Docker has loaded br_netfilter, each frame would go through iptables, and
-        // whoever sent it would pay for that.
+        // If Docker has loaded br_netfilter, every bridged frame passes through iptables, and the CPU time is charged
+        // to the sender. That would distort measurements.
         Command.run(
                         "ip",
                         "netns",
@@ -139,12 +145,12 @@ public final class Lab implements AutoCloseable {
                 .orThrow();
     }
 
-    /** The lab's id, part of all its names. */
+    /** Returns the unique ID that appears in the names of the lab's namespaces, directory and cgroup. */
     public String id() {
         return id;
     }
 
-    /** Where the lab keeps its files. */
+    /** Returns the directory that contains the lab's files. */
     public Path directory() {
         return directory;
     }
@@ -161,7 +167,7 @@ public final class Lab implements AutoCloseable {
         return "port" + ports.incrementAndGet();
     }
 
-    /** Makes a host with a network card {@code eth0} and the next free address, from 10.77.0.11 on. */
+    /** Creates a host with an interface {@code eth0} and the next free address, starting at 10.77.0.11. */
     public synchronized Host host(String name) {
         long ordinary = hosts.values().stream()
                 .filter(host ->
@@ -171,11 +177,10 @@ public final class Lab implements AutoCloseable {
     }
 
     /**
-     * Makes a host as a configuration wants it.
+     * Creates a host with a specific interface name and address.
      *
-     * @param name at most 10 letters and digits
-     * @param interfaceName the name of its network card
-     * @param cidr its address with prefix length
+     * @param name up to 10 letters and digits
+     * @param cidr the address with its prefix length
      */
     public synchronized Host host(String name, String interfaceName, String cidr) {
         String namespace = namespaceOf(name);
@@ -187,7 +192,7 @@ public final class Lab implements AutoCloseable {
         }
         Command.run("ip", "netns", "add", namespace).orThrow();
         Command.run("ip", "-n", namespace, "link", "set", "lo", "up").orThrow();
-        // IPv6 addresses are usable at once.
+        // Disable duplicate address detection, so that IPv6 addresses are usable immediately.
         Command.run(
                         "nsenter",
                         "--net=" + NAMESPACES.resolve(namespace),
@@ -204,44 +209,44 @@ public final class Lab implements AutoCloseable {
         return host;
     }
 
-    /** Makes the host that all others have as default gateway: a witness for "am I cut off, or is it the others?". */
+    /** Creates the host that is the default gateway of all others, and thus the agents' default witness. */
     public Host gateway() {
         return host("gw", "eth0", GATEWAY + "/24");
     }
 
-    /** All hosts in the order they were made. */
+    /** Returns all hosts, in order of creation. */
     public synchronized List<Host> hosts() {
         return List.copyOf(hosts.values());
     }
 
-    /** Who holds the address now. */
+    /** Returns the hosts that currently have the address. */
     public List<Host> ownersOf(String ip) {
         return hosts().stream().filter(host -> host.holds(ip)).toList();
     }
 
     /**
-     * Waits until this host holds the address and no other does.
+     * Waits until the given host is the only one that has the address.
      *
-     * @throws LabException if that does not come about in time
+     * @throws LabException on timeout
      */
     public void awaitSoleOwner(Host host, String ip, Duration limit) {
         Await.untilEqual("the holders of " + ip, limit, () -> ownersOf(ip), List.of(host));
     }
 
-    /** Starts recording the adverts and ARP packets that pass the switch. */
+    /** Starts capturing the VRRP advertisements and ARP packets that pass through the switch. */
     public Sniffer sniff() {
         return sniff("br0");
     }
 
     /**
-     * The same for what goes over the cable of one host: a frame that the switch sends on to it is recorded only if it
-     * really leaves, so that what a cut elsewhere swallowed is not taken for heard.
+     * Starts capturing on one host's switch port. This only records frames that are actually sent to or from that host,
+     * so a frame that a fault dropped elsewhere is not mistaken for one that the host received.
      */
     public Sniffer sniff(Host host) {
         return sniff(host.link().port());
     }
 
-    /** The same for the adverts of this host alone, whatever else floods the segment. */
+    /** Starts capturing only this host's own advertisements, which keeps the capture small during a flood. */
     Sniffer sniffAdvertsOf(Host host) {
         return sniff(host.link().port(), "ip proto 112 and src host " + host.address());
     }
@@ -280,7 +285,7 @@ public final class Lab implements AutoCloseable {
         return process;
     }
 
-    /** Starts recording who of the present hosts holds the address, and when. */
+    /** Starts recording which of the existing hosts owns the address, and when. */
     public VipWatch watch(String ip) {
         return new VipWatch(ip, hosts());
     }
@@ -289,12 +294,12 @@ public final class Lab implements AutoCloseable {
         processes.add(process);
     }
 
-    /** Has something closed with the lab, before its hosts go; the last one first. */
+    /** Registers a resource to close before the hosts are removed. Resources are closed in reverse order. */
     public synchronized void closeWithLab(AutoCloseable resource) {
         resources.add(resource);
     }
 
-    /** Everything that may explain a failure: addresses of all hosts and the end of everything that was printed. */
+    /** Returns diagnostics for a failure: each host's addresses and neighbors, and the end of each process's log. */
     public String dump() {
         StringBuilder dump = new StringBuilder();
         for (Host host : hosts()) {
@@ -334,7 +339,7 @@ public final class Lab implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(shutdownHook);
         } catch (IllegalStateException e) {
-            // The JVM is going down: the hook runs anyhow and finds nothing left to do.
+            // The JVM is shutting down. The hook will still run, but has nothing left to do.
         }
     }
 
@@ -353,14 +358,14 @@ public final class Lab implements AutoCloseable {
             try {
                 resource.close();
             } catch (Exception e) {
-                // Whatever it was: what follows ends the processes and removes the namespaces all the same.
+                // Carry on, so that the processes are still killed and the namespaces removed.
             }
         }
         ending.stream().filter(LabProcess::isAlive).forEach(LabProcess::kill);
         destroy(id, directory);
     }
 
-    /** Removes what labs of dead JVMs left behind; never touches a living one's. */
+    /** Removes the labs of JVMs that no longer exist. Labs of running JVMs are never touched. */
     public static void sweep() {
         try (DirectoryStream<Path> directories = Files.newDirectoryStream(base(), DIRECTORY_PREFIX + "*")) {
             for (Path dead : directories) {
@@ -373,7 +378,7 @@ public final class Lab implements AutoCloseable {
         }
     }
 
-    /** The living JVMs that own a lab of this purpose. */
+    /** Returns the running JVMs that own a lab with the given purpose. */
     public static List<ProcessHandle> findJvms(String purpose) {
         List<ProcessHandle> owners = new ArrayList<>();
         try (DirectoryStream<Path> directories = Files.newDirectoryStream(base(), DIRECTORY_PREFIX + "*")) {
@@ -395,7 +400,7 @@ public final class Lab implements AutoCloseable {
             return Optional.empty();
         }
         long pid = Long.parseLong(words[0]);
-        // The start time tells a process from a later one that got the same id.
+        // Compare the start times, in case another process has reused the PID.
         return startTicks(pid).equals(words[1]) ? ProcessHandle.of(pid) : Optional.empty();
     }
 
@@ -407,11 +412,11 @@ public final class Lab implements AutoCloseable {
         }
     }
 
-    /** When the process started, in clock ticks after boot (proc(5), field 22); "gone" for no such process. */
+    /** Returns the start time in clock ticks since boot (field 22 in proc(5)), or "gone" if the process has exited. */
     private static String startTicks(long pid) {
         try {
             String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));
-            // The second field is the program's name in brackets and may itself hold blanks and brackets.
+            // The second field is the command name in parentheses, which may itself contain spaces and parentheses.
             return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[19];
         } catch (IOException e) {
             return "gone";
@@ -454,7 +459,7 @@ public final class Lab implements AutoCloseable {
         }
     }
 
-    /** The name of the control group that engines of this lab put their containers in. */
+    /** Returns the name of the cgroup in which this lab's engines place their containers. */
     String cgroup() {
         return DIRECTORY_PREFIX + id;
     }

@@ -1,10 +1,9 @@
 package dev.holdfast.lab;
 
-/** The lab could not do what it was asked to; the message says what was tried and what came back. */
+/** Thrown when a lab operation fails or times out. The message describes the operation and its result. */
 public final class LabException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** With a message for people. */
     public LabException(String message) {
         super(message);
     }

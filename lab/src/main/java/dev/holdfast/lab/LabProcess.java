@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * A long-running process of a lab host. It leads a session of its own, so that it can be ended together with whatever it
- * started, and everything it prints is kept with the time it was read at.
+ * A long-running process on a lab host. It is the leader of its own session, so that it can be killed together with its
+ * children. Its output is recorded line by line, with timestamps.
  */
 public final class LabProcess implements AutoCloseable {
     private final String name;
@@ -27,10 +27,10 @@ public final class LabProcess implements AutoCloseable {
     private final Thread reader;
 
     /**
-     * One printed line.
+     * A line of output.
      *
-     * @param at when it was read
-     * @param text without the line end
+     * @param at when the lab read the line
+     * @param text the line without its terminator
      */
     public record Line(Instant at, String text) {}
 
@@ -72,40 +72,39 @@ public final class LabProcess implements AutoCloseable {
                 out.flush();
             }
         } catch (IOException e) {
-            // The process is gone or the lab's folder is: nothing more to read or nowhere to write it.
+            // The process has exited or the lab's directory has been removed, so there is nothing left to record.
         }
     }
 
-    /** The process's name in dumps. */
+    /** Returns the name under which the process appears in {@link Lab#dump}. */
     public String name() {
         return name;
     }
 
-    /** Its process id, which is its session's and process group's id as well. */
+    /** Returns the PID, which is also the ID of the process's session and process group. */
     public long pid() {
         return process.pid();
     }
 
-    /** Whether it still runs. */
     public boolean isAlive() {
         return process.isAlive();
     }
 
-    /** What it has printed so far, standard output and error together. */
+    /** Returns the output so far, with stdout and stderr merged. */
     public List<Line> lines() {
         synchronized (lines) {
             return List.copyOf(lines);
         }
     }
 
-    /** The same without the first ones: for who reads on where it stopped. */
+    /** Returns the output after the given number of lines, for callers that read it incrementally. */
     public List<Line> linesFrom(int skipped) {
         synchronized (lines) {
             return List.copyOf(lines.subList(Math.min(skipped, lines.size()), lines.size()));
         }
     }
 
-    /** The texts of {@link #lines()} as one string. */
+    /** Returns the output so far as a single string. */
     public String log() {
         StringBuilder all = new StringBuilder();
         for (Line line : lines()) {
@@ -114,15 +113,15 @@ public final class LabProcess implements AutoCloseable {
         return all.toString();
     }
 
-    /** The first printed line that fits, if any yet. */
+    /** Returns the first line so far that matches the filter. */
     public Optional<Line> firstLine(Predicate<String> filter) {
         return lines().stream().filter(line -> filter.test(line.text())).findFirst();
     }
 
     /**
-     * Waits for a line that contains the text, also one printed before.
+     * Waits for a line that contains the text. Lines that were printed before this call also count.
      *
-     * @throws LabException if none comes in time
+     * @throws LabException on timeout
      */
     public Line awaitLine(String part, Duration limit) {
         return Await.value(
@@ -131,29 +130,29 @@ public final class LabProcess implements AutoCloseable {
                 () -> firstLine(text -> text.contains(part)).orElse(null));
     }
 
-    /** Sends a signal to the process alone, for example {@code TERM}. */
+    /** Sends a signal, such as {@code TERM}, to this process only. */
     public void signal(String signal) {
-        // kill(1) reports a process that is gone already; a lab does not mind.
+        // Ignore the exit status, because the process may already have exited.
         Command.run("kill", "-s", signal, "--", Long.toString(pid()));
     }
 
-    /** Sends a signal to the process and to whatever it started, for example {@code STOP}. */
+    /** Sends a signal, such as {@code STOP}, to the whole process group. */
     public void signalAll(String signal) {
         Command.run("kill", "-s", signal, "--", "-" + pid());
     }
 
     /**
-     * Waits for the end.
+     * Waits for the process to exit.
      *
-     * @return the exit code; 128 + N after signal N
-     * @throws LabException if it does not end in time
+     * @return the exit status, which is 128 + N if the process was killed by signal N
+     * @throws LabException on timeout
      */
     public int awaitExit(Duration limit) {
         try {
             if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
                 throw new LabException(name + " did not end within " + limit.toMillis() + " ms");
             }
-            // The last lines matter most: have them before anybody asks.
+            // Let the reader catch up, because callers often check the last lines next.
             reader.join(TimeUnit.SECONDS.toMillis(2));
             return process.exitValue();
         } catch (InterruptedException e) {
@@ -162,13 +161,13 @@ public final class LabProcess implements AutoCloseable {
         }
     }
 
-    /** Kills the process and its whole process group at once. */
+    /** Kills the whole process group, without waiting. */
     public void kill() {
         Command.run("kill", "-s", "KILL", "--", "-" + pid());
         process.destroyForcibly();
     }
 
-    /** The same as {@link #kill()}, and waits for the end. */
+    /** Kills the process if it is still running, and waits for it to exit. */
     @Override
     public void close() {
         if (isAlive()) {

@@ -3,8 +3,8 @@ package dev.holdfast.lab;
 import java.time.Instant;
 
 /**
- * The cable between a host and the switch. It can be cut in two ways: silently, as when a switch far away fails (the
- * host's own link light stays on), and loudly, as when somebody pulls the cable.
+ * The cable between a host and the switch. {@link #cut} simulates a failure elsewhere in the network, where the host
+ * keeps its carrier. {@link #unplug} simulates a pulled cable, which the host notices.
  */
 public final class Link {
     private static final String DISABLED = "0";
@@ -19,9 +19,9 @@ public final class Link {
     }
 
     /**
-     * Drops every frame in both directions and tells nobody.
+     * Silently drops all frames in both directions.
      *
-     * @return a time at which no frame passed any more
+     * @return a time just after the cut took effect
      */
     public Instant cut() {
         Command.run(setState(DISABLED)).orThrow();
@@ -31,7 +31,7 @@ public final class Link {
     /**
      * Undoes {@link #cut()}.
      *
-     * @return a time at which no frame passed yet
+     * @return a time just before frames could pass again
      */
     public Instant restore() {
         Instant before = Instant.now();
@@ -40,9 +40,9 @@ public final class Link {
     }
 
     /**
-     * Takes the link down: the host loses its carrier.
+     * Takes the link down, so that the host loses its carrier.
      *
-     * @return a time at which it was down
+     * @return a time just after the link went down
      */
     public Instant unplug() {
         Command.run("ip", "-n", switchNamespace, "link", "set", port, "down").orThrow();
@@ -52,38 +52,38 @@ public final class Link {
     /**
      * Undoes {@link #unplug()}.
      *
-     * @return a time at which it was still down
+     * @return a time just before the link came up
      */
     public Instant plug() {
         Instant before = Instant.now();
         Command.run("ip", "-n", switchNamespace, "link", "set", port, "up").orThrow();
-        // The kernel may tell the bridge of the carrier up to a second later.
+        // The kernel may take up to a second to notify the bridge that the carrier is back.
         Await.until("port " + port + " to forward", Await.LIMIT, this::isForwarding);
         return before;
     }
 
-    /** Takes the cable and the host's network card away for good. */
+    /** Deletes the veth pair, which also removes the host's interface. */
     public void remove() {
         Command.run("ip", "-n", switchNamespace, "link", "del", port).orThrow();
     }
 
-    /** The switch learns no further MACs on this port, like one whose table is full. */
+    /** Stops the switch from learning MAC addresses on this port, as if its MAC table were full. */
     void stopLearning() {
         Command.run("bridge", "-n", switchNamespace, "link", "set", "dev", port, "learning", "off")
                 .orThrow();
     }
 
-    /** The switch's end of the cable. */
+    /** Returns the name of the interface at the switch's end of the cable. */
     String port() {
         return port;
     }
 
-    /** The command line that {@link #cut()} runs, for people. */
+    /** Returns the command that {@link #cut()} runs, for display. */
     public String cutCommand() {
         return String.join(" ", setState(DISABLED));
     }
 
-    /** The command line that {@link #restore()} runs, for people. */
+    /** Returns the command that {@link #restore()} runs, for display. */
     public String restoreCommand() {
         return String.join(" ", setState(FORWARDING));
     }

@@ -13,8 +13,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
 /**
- * Threads that live in another network namespace: a socket made by such a thread belongs to that namespace (setns(2)).
- * The thread is a platform thread that ends with its task; a namespace never leaks into a pool.
+ * Runs tasks in another network namespace, using setns(2). Sockets that a task creates belong to that namespace. Each
+ * task gets a new platform thread, so that a pooled thread is never left in the wrong namespace.
  */
 final class NetNs {
     private static final int CLONE_NEWNET = 0x40000000;
@@ -37,7 +37,7 @@ final class NetNs {
 
     private NetNs() {}
 
-    /** Runs the task on a thread of its own inside the namespace and hands back its result. */
+    /** Runs the task on a new thread inside the namespace, and returns its result. */
     static <T> T call(Path namespace, Callable<T> task) {
         FutureTask<T> future = new FutureTask<>(() -> {
             enter(namespace);

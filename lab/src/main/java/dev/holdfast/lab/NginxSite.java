@@ -5,7 +5,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The nginx example on two managers and a worker, a client of it, and what can happen to it. */
+/**
+ * The nginx example on two managers and a worker, with a client. Its methods disrupt the service in various ways, and
+ * return what the client experienced.
+ */
 public final class NginxSite {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
@@ -13,7 +16,7 @@ public final class NginxSite {
     private final Dockerd manager;
     private final ShortRequests client;
 
-    /** Starts the Swarm, the service and the client. Nobody has the address yet. */
+    /** Starts the Swarm, the service and the client. No host owns the VIP until a VRRP daemon is started. */
     public NginxSite(Lab lab) {
         cluster = SwarmCluster.start(lab, 2, 1);
         manager = cluster.managers().getFirst();
@@ -33,7 +36,10 @@ public final class NginxSite {
         return client;
     }
 
-    /** Starts an agent on each host, and allows the address. They do not heal, so that a lost quorum stays lost. */
+    /**
+     * Starts an agent on each host, and allows the service VIP. The policy is {@code observe}, so that a lost quorum
+     * stays lost.
+     */
     public List<AgentProcess> startAgents() {
         AgentCluster joined = new AgentCluster();
         List<AgentProcess> agents = engines().stream()
@@ -43,7 +49,7 @@ public final class NginxSite {
         return agents;
     }
 
-    /** {@return the engine whose nginx serves the client} */
+    /** {@return the engine whose nginx is currently serving the client} */
     public Dockerd owner() {
         return Await.value(
                 "a page",
@@ -54,12 +60,12 @@ public final class NginxSite {
                         .orElse(null));
     }
 
-    /** Crashes the nginx that serves. */
+    /** Crashes the nginx that is serving the client. */
     public ShortRequests.Tally crash() {
         return client.during(() -> Examples.crash(owner(), "nginx"));
     }
 
-    /** Replaces each task, one after the other. */
+    /** Replaces every task in a rolling update. */
     public ShortRequests.Tally update() {
         List<String> old = awaitHealthyContainers();
         return client.during(() -> {
@@ -68,7 +74,7 @@ public final class NginxSite {
         });
     }
 
-    /** Drains the node that serves, and makes it active again. */
+    /** Drains the node that is serving the client, and then activates it again. */
     public ShortRequests.Tally drain() {
         awaitHealthyContainers();
         return client.during(() -> {
@@ -83,13 +89,19 @@ public final class NginxSite {
         });
     }
 
-    /** Stops and starts each host in turn, in systemd's order: the VRRP program stops before Docker. */
+    /**
+     * Reboots each host in turn. As under systemd, the VRRP daemon stops before Docker.
+     *
+     * @param stop stops the VRRP daemon on a host
+     * @param start starts the VRRP daemon on a host
+     */
     public ShortRequests.Tally reboot(Consumer<Host> stop, Consumer<Host> start) {
         awaitHealthyContainers();
         return client.during(() -> engines().forEach(engine -> {
             stop.accept(engine.host());
             engine.stop();
-            // A stopping engine can leak a VXLAN link, which blocks every task on its network. A reboot removes it.
+            // Docker has been observed to leak a VXLAN interface when it stops, which then keeps all tasks on that
+            // overlay network from starting. A real reboot would remove it.
             engine.host().exec("sh", "-c", "ip -br link show type vxlan | cut -d' ' -f1 | xargs -rn1 ip link del");
             engine.relaunch(cluster.lab());
             start.accept(engine.host());
@@ -98,7 +110,7 @@ public final class NginxSite {
         }));
     }
 
-    /** Cuts off a manager that does not serve. */
+    /** Disconnects a manager that is not serving the client, and waits until the Swarm has lost its quorum. */
     public void loseQuorum() {
         awaitHealthyContainers();
         List<Dockerd> managers = owner().equals(manager)
@@ -115,7 +127,7 @@ public final class NginxSite {
                         .contains("does not have a leader"));
     }
 
-    /** {@return the containers, once each host has a healthy one} */
+    /** Waits until every host has a healthy container, and returns the container IDs. */
     public List<String> awaitHealthyContainers() {
         return engines().stream().map(Examples::awaitHealthy).toList();
     }

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.LockSupport;
 
-/** A client that reads a web page again and again, each time over a new connection, and notes when it went without. */
+/** A client that requests a web page periodically, each time on a new connection, and measures the outages. */
 public final class PageReader implements AutoCloseable {
-    /** Below the second after which TCP asks again by itself: each reading tells of the moment it began in. */
+    /** Shorter than TCP's one-second SYN retransmission, so that a reading reflects the moment at which it began. */
     private static final Duration LIMIT = Duration.ofMillis(900);
 
     private final InetSocketAddress server;
@@ -22,19 +22,19 @@ public final class PageReader implements AutoCloseable {
     private volatile boolean running = true;
 
     /**
-     * One try.
+     * The result of one request.
      *
-     * @param begun when
-     * @param good whether the whole page came within 0.9 s, with status 200
+     * @param begun when the request started
+     * @param good whether the whole page arrived within 0.9 s, with status 200
      */
     record Reading(Instant begun, boolean good) {}
 
     /**
-     * How long a client went without its page. Each gap reaches from the last good reading before it to the first one after it, so
-     * that it is never shorter than it was.
+     * How long the page was unavailable. Each gap is measured from the last good reading before it to the first one
+     * after it, so that it is never underestimated.
      *
-     * @param total all gaps together
-     * @param longest the longest one
+     * @param total the sum of all gaps
+     * @param longest the longest gap
      */
     public record Outage(Duration total, Duration longest) {
         static Outage of(List<Reading> readings) {
@@ -59,18 +59,18 @@ public final class PageReader implements AutoCloseable {
     }
 
     /**
-     * Starts reading.
+     * Starts reading in the background.
      *
-     * @param client the host to read from
-     * @param ip whom to ask, at port 80
-     * @param path of the page
-     * @param period from one reading to the next, whatever becomes of the first
+     * @param client the host that sends the requests
+     * @param ip the server's address, which is queried on port 80
+     * @param path the path of the page
+     * @param period the interval between requests, regardless of whether the previous one has completed
      */
     public PageReader(Host client, String ip, String path, Duration period) {
         this.server = new InetSocketAddress(InetAddress.ofLiteral(ip), 80);
         this.path = path;
         this.period = period;
-        // A thread lives in the network namespace of the one that started it.
+        // A thread inherits the network namespace of the thread that starts it.
         client.call(() -> Thread.ofPlatform().daemon().name("lab-reader").start(this::readUntilClosed));
     }
 
@@ -98,13 +98,13 @@ public final class PageReader implements AutoCloseable {
         readings.put(number, new Reading(begun, good));
     }
 
-    /** Whether the latest reading brought the page. */
+    /** Returns whether the most recent completed request succeeded. */
     public boolean lastReadSucceeded() {
         var last = readings.lastEntry();
         return last != null && last.getValue().good();
     }
 
-    /** Whether a reading that began in this time brought the page. */
+    /** Returns whether any request that began in this interval succeeded. */
     public boolean succeededBetween(Instant from, Instant to) {
         return readings.values().stream()
                 .anyMatch(reading -> reading.good()
@@ -112,7 +112,7 @@ public final class PageReader implements AutoCloseable {
                         && reading.begun().isBefore(to));
     }
 
-    /** How long it went without the page among the readings that began in this time. */
+    /** Returns the outage according to the requests that began in this interval. */
     public Outage outageBetween(Instant from, Instant to) {
         List<Reading> inRange = new ArrayList<>(readings.values());
         inRange.removeIf(

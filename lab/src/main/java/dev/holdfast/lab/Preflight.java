@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the lab needs of the machine it runs on, said before anything is touched. */
+/** Checks that this machine has the privileges and tools that the lab needs, before anything is created. */
 public final class Preflight {
-    /** Tool to the Debian and Ubuntu package that brings it. */
+    /** Maps each tool to the Debian and Ubuntu package that provides it. */
     private static final Map<String, String> TOOLS = new TreeMap<>(Map.of(
             "ip", "iproute2",
             "bridge", "iproute2",
@@ -28,7 +28,7 @@ public final class Preflight {
 
     private Preflight() {}
 
-    /** What is missing for network hosts and keepalived, one sentence each; empty when the lab can run. */
+    /** Describes each missing prerequisite for hosts and keepalived. The list is empty if the lab can run. */
     public static List<String> missing() {
         List<String> missing = new ArrayList<>();
         if (!"root".equals(System.getProperty("user.name"))) {
@@ -40,7 +40,7 @@ public final class Preflight {
         return missing;
     }
 
-    /** What is missing for real Docker engines on the hosts, one sentence each. */
+    /** Describes each missing prerequisite for running Docker on the hosts. */
     static List<String> missingForDocker() {
         List<String> missing = missingTools(DOCKER_TOOLS);
         Dockerd.PROGRAM

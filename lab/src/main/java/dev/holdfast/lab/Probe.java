@@ -18,8 +18,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /**
- * A client that asks the virtual address 1000 times a second and notes who answered. A gap is the time from the last
- * question that was answered to the next one that was: what a user of the address would have noticed.
+ * A client that sends 1,000 UDP requests per second to a VIP, and records which host replies. A gap is the time between
+ * two consecutive requests that were answered, which is the outage that a user of the VIP would notice.
  */
 public final class Probe implements AutoCloseable {
     private static final long PERIOD_NANOS = 1_000_000;
@@ -32,15 +32,15 @@ public final class Probe implements AutoCloseable {
     private final ConcurrentSkipListMap<Integer, String> responders = new ConcurrentSkipListMap<>();
     private volatile boolean running = true;
 
-    /** It left between these two moments, which lie apart where a busy machine stopped the sender in the middle. */
+    /** The times just before and after a request was sent. They differ noticeably if the sender was preempted. */
     private record Request(Instant before, Instant after) {}
 
     /**
-     * Starts it.
+     * Starts probing in the background.
      *
-     * @param client the host to ask from
-     * @param ip the virtual address
-     * @param servers the hosts that may hold it; they answer on a UDP port of the lab's
+     * @param client the host that sends the requests
+     * @param ip the VIP
+     * @param servers the hosts that may own the VIP, each of which gets an {@link Echo} server
      */
     public Probe(Host client, String ip, List<Host> servers) {
         target = new InetSocketAddress(InetAddress.ofLiteral(ip), Echo.PORT);
@@ -60,7 +60,7 @@ public final class Probe implements AutoCloseable {
             try {
                 socket.send(new DatagramPacket(payload.array(), 4, target));
             } catch (IOException e) {
-                // Nobody has the address: an unanswered question like any other.
+                // No host owns the VIP. This counts as an unanswered request.
             }
             requests.put(request, new Request(before, Instant.now()));
             next += PERIOD_NANOS;
@@ -68,7 +68,8 @@ public final class Probe implements AutoCloseable {
             if (wait > 0) {
                 LockSupport.parkNanos(wait);
             } else {
-                // The machine was busy: do not catch up with a burst, the questions carry their own times.
+                // The machine was busy. There is no need to catch up with a burst, because each request has its own
+                // timestamps.
                 next = System.nanoTime();
             }
         }
@@ -83,41 +84,40 @@ public final class Probe implements AutoCloseable {
                 responders.put(
                         ByteBuffer.wrap(packet.getData()).getInt(0), hostByAddress.getOrDefault(address, address));
             } catch (IOException e) {
-                // Closed, or told that nobody has the address: the loop's condition decides.
+                // Either the socket was closed, which ends the loop, or an ICMP error reported the VIP as unreachable.
             }
         }
     }
 
     /**
-     * A time without answers, never shorter than it was.
+     * A period without replies. Its bounds are chosen so that it is never underestimated.
      *
-     * @param from right before the last answered question was asked
-     * @param to right after the next answered question was asked; the present moment if there is none yet
-     * @param before who answered before; empty at the beginning
-     * @param after who answered after; empty if nobody has yet
+     * @param from just before the last answered request was sent
+     * @param to just after the next answered request was sent, or the current time if there is none yet
+     * @param before the host that replied before the gap, if any
+     * @param after the host that replied after the gap, if any
      */
     public record Gap(Instant from, Instant to, Optional<String> before, Optional<String> after) {
-        /** Its length. */
         public Duration length() {
             return Duration.between(from, to);
         }
     }
 
-    /** Who answered most recently, if anybody did within the last 100 questions. */
+    /** Returns the host that replied most recently, or empty if none of the last 100 requests was answered. */
     public Optional<String> currentResponder() {
         Map.Entry<Integer, String> last = responders.lastEntry();
         return last != null && requests.size() - last.getKey() < 100 ? Optional.of(last.getValue()) : Optional.empty();
     }
 
-    /** The longest gap that ended at or after that moment, the one that still lasts included. */
+    /** Returns the longest gap that ended at or after the given time, including the gap that is still open. */
     public Gap longestGapSince(Instant since) {
         return gapsSince(since).stream()
                 .reduce(new Gap(since, since, Optional.empty(), Optional.empty()), Probe::longer);
     }
 
-    /** All gaps that ended at or after that moment, oldest first. The last one still lasts. */
+    /** Returns the gaps that ended at or after the given time, oldest first. The last one is still open. */
     List<Gap> gapsSince(Instant since) {
-        // Before the answers are read: on a busy machine this thread may stall afterwards.
+        // Read the clock before the replies. Otherwise, a stall of this thread in between would look like a gap.
         Instant now = Instant.now();
         List<Gap> gaps = new ArrayList<>();
         Instant previous = null;
@@ -143,7 +143,10 @@ public final class Probe implements AutoCloseable {
         return b.length().compareTo(a.length()) > 0 ? b : a;
     }
 
-    /** How many of the questions asked since then have no answer, those after the last answered one aside. */
+    /**
+     * Counts the unanswered requests since the given time. Requests after the last answered one are ignored, because
+     * their replies may still arrive.
+     */
     public int lostSince(Instant since) {
         if (responders.isEmpty()) {
             return 0;
@@ -156,12 +159,10 @@ public final class Probe implements AutoCloseable {
                 .count();
     }
 
-    /** How many questions were asked. */
     public int requestCount() {
         return requests.size();
     }
 
-    /** How many of them were answered. */
     public int replyCount() {
         return responders.size();
     }

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** What it takes to run the agent as the README's container on lab hosts, which cannot reach a registry. */
+/** Helps to run the agent with the README's {@code docker run} command on lab hosts, which cannot reach a registry. */
 public final class ReadmeContainer {
     private static final String BASE_PACKAGES =
             "base-files,base-passwd,libc-bin,libstdc++6,zlib1g,dash,bash,coreutils,findutils,grep,sed,util-linux,curl";

@@ -9,10 +9,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/** A client that asks for a page about 200 times a second, each time on a new connection, and never retries. */
+/** A client that requests a page about 200 times per second, each time on a new connection, and never retries. */
 public final class ShortRequests implements AutoCloseable {
     private static final Duration PERIOD = Duration.ofMillis(5);
-    /** TCP repeats a lost SYN after a second. Such a request counts as failed. */
+    /** TCP retransmits a lost SYN after one second. The timeout is shorter, so that such a request counts as failed. */
     private static final Duration LIMIT = Duration.ofMillis(900);
 
     private final AtomicLong served = new AtomicLong();
@@ -22,10 +22,10 @@ public final class ShortRequests implements AutoCloseable {
     private volatile String page = "";
     private volatile boolean closed;
 
-    /** Begins to ask port 80 of the address. */
+    /** Starts sending requests to port 80 of the address. */
     public ShortRequests(Host client, String address) {
         InetSocketAddress server = new InetSocketAddress(InetAddress.ofLiteral(address), 80);
-        // Threads inherit the network namespace. A request that hangs must not delay the next.
+        // Threads inherit the network namespace. The pool keeps a hung request from delaying the next one.
         client.call(() -> Thread.ofPlatform().daemon().start(() -> {
             try (ExecutorService threads = Executors.newCachedThreadPool()) {
                 while (!closed) {
@@ -48,10 +48,10 @@ public final class ShortRequests implements AutoCloseable {
         }
     }
 
-    /** What the client has seen in some time. */
+    /** The numbers of successful and failed requests in a period, and the longest time between two successes. */
     public record Tally(long served, long failed, Duration longestGap) {}
 
-    /** {@return what the client sees during an event, and until its last requests have ended} */
+    /** Runs the event, and returns what the client experienced from its start until the service was stable again. */
     public Tally during(Runnable event) {
         awaitResponses();
         long servedBefore = served.get();
@@ -68,7 +68,7 @@ public final class ShortRequests implements AutoCloseable {
         Await.until("answers for the client", Duration.ofMinutes(1), () -> served.get() >= enough);
     }
 
-    /** {@return the latest page} */
+    /** {@return the body of the most recent response} */
     public String page() {
         return page;
     }

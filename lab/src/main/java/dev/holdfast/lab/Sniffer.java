@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What passes the switch: VRRP adverts and ARP, with the kernel's time stamps. It reads tcpdump's words and not our own
- * decoder, so that it is an independent witness for the code under test.
+ * Captures VRRP advertisements and ARP packets at the switch, with kernel timestamps. It parses tcpdump's output
+ * instead of using Holdfast's decoder, so that it is independent of the code under test.
  */
 public final class Sniffer implements AutoCloseable {
     private static final DateTimeFormatter TIME = new DateTimeFormatterBuilder()
@@ -41,15 +41,15 @@ public final class Sniffer implements AutoCloseable {
     }
 
     /**
-     * One VRRP advert.
+     * A VRRP advertisement.
      *
      * @param at when it passed the switch
-     * @param sourceMac who sent the frame
-     * @param source the IP source
-     * @param destination the group, or the peer
+     * @param sourceMac the source MAC address
+     * @param source the source IP address
+     * @param destination the multicast group, or the peer's address for unicast
      * @param version 2 or 3
-     * @param virtualRouterId 1..255
-     * @param priority 0..255
+     * @param virtualRouterId from 1 to 255
+     * @param priority from 0 to 255
      */
     public record Advert(
             Instant at,
@@ -61,40 +61,40 @@ public final class Sniffer implements AutoCloseable {
             int priority) {}
 
     /**
-     * One ARP packet.
+     * An ARP packet.
      *
      * @param at when it passed the switch
-     * @param sourceMac who sent the frame
-     * @param destinationMac to whom
-     * @param reply whether it is the reply form
-     * @param senderIp the address the sender claims
-     * @param targetIp the address asked for; in the reply form the same as the sender's
+     * @param sourceMac the source MAC address
+     * @param destinationMac the destination MAC address
+     * @param reply whether it is a reply rather than a request
+     * @param senderIp the address that the sender claims
+     * @param targetIp the requested address, or the same as {@code senderIp} for a reply
      */
     public record Arp(
             Instant at, String sourceMac, String destinationMac, boolean reply, String senderIp, String targetIp) {
-        /** Whether it announces instead of asking or answering: sent to all, about the sender itself. */
+        /** Returns whether this is a gratuitous ARP, which is a broadcast about the sender's own address. */
         public boolean isGratuitous() {
             return destinationMac.equals("ff:ff:ff:ff:ff:ff") && senderIp.equals(targetIp);
         }
     }
 
-    /** All adverts so far, oldest first. */
+    /** Returns all advertisements so far, oldest first. */
     public List<Advert> adverts() {
         return advertsFrom(0);
     }
 
-    /** All ARP packets so far, oldest first. */
+    /** Returns all ARP packets so far, oldest first. */
     public List<Arp> arps() {
         return arpsFrom(0);
     }
 
-    /** The adverts so far without the first ones, oldest first: for who asks again and again. */
+    /** Returns the advertisements that follow the first {@code skipped} ones, for callers that poll. */
     public synchronized List<Advert> advertsFrom(int skipped) {
         read();
         return List.copyOf(adverts.subList(Math.min(skipped, adverts.size()), adverts.size()));
     }
 
-    /** The same for ARP packets. */
+    /** Returns the ARP packets that follow the first {@code skipped} ones, for callers that poll. */
     public synchronized List<Arp> arpsFrom(int skipped) {
         read();
         return List.copyOf(arps.subList(Math.min(skipped, arps.size()), arps.size()));
@@ -108,7 +108,7 @@ public final class Sniffer implements AutoCloseable {
         }
     }
 
-    /** The last advert of this sender so far, other than those that resign. */
+    /** Returns the host's latest advertisement, ignoring those with priority 0, by which a MASTER resigns. */
     public Optional<Advert> lastAdvertOf(Host host) {
         return adverts().stream()
                 .filter(advert -> advert.source().equals(host.address()) && advert.priority() > 0)

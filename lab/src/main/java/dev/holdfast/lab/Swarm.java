@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 
-/** A real Swarm of lab engines. */
+/** Helpers for forming a real Swarm from lab engines, and for creating and inspecting its objects. */
 public final class Swarm {
-    /** Options of a service that has a task on each host, and answers at port 80 of the host that it is on. */
+    /** The options for a global service that publishes port 80 in host mode. */
     public static final List<String> AT_PORT_80_OF_EACH_HOST =
             List.of("--mode", "global", "--publish", "mode=host,published=80,target=80");
 
@@ -20,7 +20,8 @@ public final class Swarm {
     private Swarm() {}
 
     /**
-     * Makes a Swarm whose managers are all these engines; the first becomes the leader. Returns when it knows them all.
+     * Forms a Swarm in which all these engines are managers and the first is the leader. Returns when all managers are
+     * reachable.
      */
     public static void ofManagers(List<? extends Engine> managers) {
         Engine first = managers.getFirst();
@@ -49,7 +50,7 @@ public final class Swarm {
     }
 
     /**
-     * Has an engine join the Swarm of another.
+     * Joins an engine to the Swarm that {@code member} manages.
      *
      * @param role {@code manager} or {@code worker}
      */
@@ -65,7 +66,8 @@ public final class Swarm {
                     joining.host().address(),
                     member.host().address() + ":2377");
         } catch (LabException e) {
-            // After 20 s the engine goes on without us; whoever needs the node waits for it anyhow.
+            // Docker's API call times out after 20 s (swarmConnectTimeout in Moby's daemon/cluster), but the join
+            // continues in the background. Callers that need the node wait for it anyway.
             if (!String.valueOf(e.getMessage()).contains("continue in the background")) {
                 throw e;
             }
@@ -75,23 +77,23 @@ public final class Swarm {
     /**
      * A node as a manager sees it.
      *
-     * @param name its host's engine name (all lab engines share the machine's host name)
-     * @param id its node id
-     * @param address the address the Swarm knows it by
+     * @param name the node's host name
+     * @param id the node ID
+     * @param address the node's IP address
      * @param role {@code manager} or {@code worker}
-     * @param state {@code ready}, {@code down}, {@code unknown}
-     * @param reachability {@code reachable}, {@code unreachable}; empty for a worker, and for a manager outside Raft
+     * @param state {@code ready}, {@code down} or {@code unknown}
+     * @param reachability {@code reachable} or {@code unreachable}, or empty for a node that is not a Raft member
      * @param leader whether it is the leader
      */
     public record Node(
             String name, String id, String address, String role, String state, String reachability, boolean leader) {
-        /** Whether it takes part in the quorum. */
+        /** Returns whether the node counts toward the quorum. */
         public boolean reachableManager() {
             return reachability.equals("reachable");
         }
     }
 
-    /** All nodes as this engine tells; empty if it cannot tell (no manager, no leader, no engine). */
+    /** Returns all nodes, or an empty list if the engine is down, is not a manager, or has no leader. */
     public static List<Node> nodes(Engine engine) {
         List<Node> nodes = new ArrayList<>();
         for (JsonNode node : engine.get("/nodes")) {
@@ -109,29 +111,29 @@ public final class Swarm {
         return nodes;
     }
 
-    /** Whether this engine is the leader of a Swarm that works. */
+    /** Returns whether this engine is the leader of a Swarm with a quorum. */
     public static boolean leads(Engine engine) {
         return nodes(engine).stream()
                 .anyMatch(node ->
                         node.leader() && node.address().equals(engine.host().address()));
     }
 
-    /** The names of the services, as this engine tells. */
+    /** Returns the names of the services. */
     public static List<String> services(Engine engine) {
         return names(engine.get("/services"));
     }
 
-    /** The names of the secrets, as this engine tells. */
+    /** Returns the names of the secrets. */
     public static List<String> secrets(Engine engine) {
         return names(engine.get("/secrets"));
     }
 
-    /** The names of the configs, as this engine tells. */
+    /** Returns the names of the configs. */
     public static List<String> configs(Engine engine) {
         return names(engine.get("/configs"));
     }
 
-    /** The names of the overlay networks that somebody made, as this engine tells. */
+    /** Returns the names of the overlay networks, except for the ingress network. */
     public static List<String> networks(Engine engine) {
         List<String> names = new ArrayList<>();
         for (JsonNode network : engine.get("/networks")) {
@@ -150,8 +152,9 @@ public final class Swarm {
     }
 
     /**
-     * Sets a node to {@code active}, {@code pause} or {@code drain}. Retries, because Swarm refuses an update while it
-     * changes the node itself, and during the election that a returning manager can cause.
+     * Sets a node to {@code active}, {@code pause} or {@code drain}. Retries, because Swarm rejects the update if it
+     * has just changed the node itself ({@code ErrSequenceConflict} in SwarmKit's store), and during the election that
+     * a returning manager can cause.
      */
     public static void setAvailability(Engine manager, String node, String availability) {
         Await.until(
@@ -160,25 +163,25 @@ public final class Swarm {
                 () -> manager.dockerSucceeds("node", "update", "--availability=" + availability, node));
     }
 
-    /** Makes a service that sleeps, and does not wait for its tasks. */
+    /** Creates a service that only sleeps, without waiting for its tasks. */
     public static void createService(Engine manager, String name, int replicas) {
         createService(manager, name, List.of("--replicas", Integer.toString(replicas)), "sleep", "100000");
     }
 
     /**
-     * Makes a service that serves {@link WebPages}, and does not wait for its tasks.
+     * Creates a service that serves the {@link WebPages}, without waiting for its tasks.
      *
-     * @param options of {@code docker service create}
+     * @param options additional options for {@code docker service create}
      */
     public static void createWebService(Engine manager, String name, List<String> options) {
         List<String> all = new ArrayList<>(List.of("--hostname", "{{.Node.Hostname}}"));
-        // The first process of a container heeds no TERM that it does not know, and would be waited for.
+        // httpd has no SIGTERM handler, so as PID 1 it ignores the signal, and Docker would wait for the grace period.
         all.addAll(List.of("--stop-signal", "KILL"));
         all.addAll(options);
         createService(manager, name, all, "httpd", "-f", "-p", "80", "-h", "/");
     }
 
-    /** Makes a service that runs a command of busybox, and does not wait for its tasks. */
+    /** Creates a service that runs a BusyBox command, without waiting for its tasks. */
     public static void createService(Engine manager, String name, List<String> options, String... busybox) {
         List<String> command = new ArrayList<>(
                 List.of("service", "create", "--quiet", "--detach", "--no-resolve-image", "--name", name));
@@ -188,7 +191,7 @@ public final class Swarm {
         retryDuringElections(manager, command.toArray(String[]::new));
     }
 
-    /** Replaces each task of a service in a rolling update, and waits until that has ended. */
+    /** Replaces every task of a service in a rolling update, and waits until the update has completed. */
     public static void update(Engine manager, String service, Duration limit) {
         manager.docker("service", "update", "--detach", "--no-resolve-image", "--force", service);
         Await.untilEqual(
@@ -200,12 +203,10 @@ public final class Swarm {
                 "completed");
     }
 
-    /** Makes a secret. */
     public static void createSecret(Engine manager, String name, String value) {
         create(manager, "secret", name, value);
     }
 
-    /** Makes a config. */
     public static void createConfig(Engine manager, String name, String value) {
         create(manager, "config", name, value);
     }
@@ -223,12 +224,12 @@ public final class Swarm {
                 .orThrow();
     }
 
-    /** Makes an overlay network. */
+    /** Creates an overlay network. */
     public static void createNetwork(Engine manager, String name) {
         retryDuringElections(manager, "network", "create", "--driver", "overlay", name);
     }
 
-    /** Runs a docker command, and repeats it if an election gets in its way. A busy machine can cause one at any time. */
+    /** Runs a Docker command, and retries it if it fails due to a leader election, which CPU load can trigger. */
     private static String retryDuringElections(Engine manager, String... arguments) {
         AtomicBoolean repeated = new AtomicBoolean();
         return Await.value("a leader to answer " + manager.host(), Await.LIMIT, () -> {

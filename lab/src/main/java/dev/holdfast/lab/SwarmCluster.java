@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A Swarm on lab hosts, one real engine each, with a gateway beside them. The first manager creates it. */
+/** A Swarm of lab hosts, each with a real Docker engine, and a gateway. The first manager initializes the Swarm. */
 public final class SwarmCluster {
     private final Lab lab;
     private final SwitchFilter network;
@@ -24,13 +24,13 @@ public final class SwarmCluster {
     }
 
     /**
-     * What a Swarm holds, by name, each list in order.
+     * The sorted names of the objects in a Swarm.
      *
-     * @param cluster its id
+     * @param cluster the Swarm's ID
      */
     public record Contents(
             String cluster, List<String> services, List<String> secrets, List<String> configs, List<String> networks) {
-        /** What this engine tells; everything empty if it cannot tell. */
+        /** Queries the engine. All fields are empty if the engine is down or has no leader. */
         public static Contents of(Dockerd engine) {
             return new Contents(
                     engine.get("/swarm").path("ID").asText(""),
@@ -46,8 +46,8 @@ public final class SwarmCluster {
     }
 
     /**
-     * Forms a Swarm of the managers {@code m1}, {@code m2} and so on, and the workers {@code w1} and so on. It gets a service,
-     * a secret, a config and an overlay network, so that one can see afterwards what is left.
+     * Forms a Swarm of the managers {@code m1}, {@code m2} and so on, and the workers {@code w1}, {@code w2} and so on.
+     * It contains a service, a secret, a config and an overlay network, so that a test can check that they survive.
      */
     public static SwarmCluster start(Lab lab, int managers, int workers) {
         SwarmCluster cluster = empty(lab, numbered("m", managers), numbered("w", workers));
@@ -63,7 +63,7 @@ public final class SwarmCluster {
         return IntStream.rangeClosed(1, count).mapToObj(i -> prefix + i).toList();
     }
 
-    /** Makes hosts of these names and their engines, and forms a Swarm; about 15 s for three managers on an idle machine. */
+    /** Forms an empty Swarm of new hosts with these names. Three managers take about 15 s on an idle machine. */
     public static SwarmCluster empty(Lab lab, List<String> managers, List<String> workers) {
         Host gateway = lab.gateway();
         List<Dockerd> all = Stream.concat(managers.stream(), workers.stream())
@@ -77,47 +77,46 @@ public final class SwarmCluster {
         return cluster;
     }
 
-    /** What lies between the hosts. */
+    /** Returns the filter with which tests partition the network. */
     public SwitchFilter network() {
         return network;
     }
 
-    /** The default gateway of all hosts. */
+    /** Returns the default gateway of all hosts. */
     public Host gateway() {
         return gateway;
     }
 
-    /** The lab it lives in. */
     public Lab lab() {
         return lab;
     }
 
-    /** The engines that were made managers, in order. */
+    /** Returns the engines that originally joined as managers. */
     public List<Dockerd> managers() {
         return managers;
     }
 
-    /** The engines that were made workers, in order. */
+    /** Returns the engines that originally joined as workers. */
     public List<Dockerd> workers() {
         return workers;
     }
 
-    /** All engines, managers first. */
+    /** Returns all engines, managers first. */
     public List<Dockerd> engines() {
         List<Dockerd> all = new ArrayList<>(managers);
         all.addAll(workers);
         return all;
     }
 
-    /** Those of the engines that say of themselves that they lead; more than one when the Swarm has come apart. */
+    /** Returns the engines that consider themselves the leader. More than one indicates a split-brain. */
     public static List<Dockerd> leaders(List<Dockerd> candidates) {
         return candidates.stream().filter(Swarm::leads).toList();
     }
 
     /**
-     * Waits until one of these engines leads.
+     * Waits until one of these engines is the leader, and returns it.
      *
-     * @throws LabException if none does in time
+     * @throws LabException on timeout
      */
     public static Dockerd awaitLeader(List<Dockerd> candidates, Duration limit) {
         return Await.value(
@@ -126,27 +125,27 @@ public final class SwarmCluster {
                 () -> candidates.stream().filter(Swarm::leads).findFirst().orElse(null));
     }
 
-    /** The hosts of engines. */
+    /** Returns the hosts of the engines, in the same order. */
     public static List<Host> hosts(List<? extends Engine> engines) {
         return engines.stream().map(Engine::host).toList();
     }
 
-    /** The only leader; empty if there is none, or more than one. */
+    /** Returns the leader, or empty if there is none or more than one. */
     public Optional<Dockerd> soleLeader() {
         List<Dockerd> leaders = leaders(managers);
         return leaders.size() == 1 ? Optional.of(leaders.getFirst()) : Optional.empty();
     }
 
-    /** How many managers that engine says can be reached; 0 if it cannot tell. */
+    /** Returns how many managers the engine reports as reachable, or 0 if it cannot list the nodes. */
     public static int reachableManagers(Engine engine) {
         return (int)
                 Swarm.nodes(engine).stream().filter(Swarm.Node::reachableManager).count();
     }
 
     /**
-     * Waits until one engine leads and all that were made managers are reachable ones.
+     * Waits until there is exactly one leader and all original managers are reachable, and returns the leader.
      *
-     * @throws LabException saying how far it came, if they are not in time
+     * @throws LabException on timeout, with each manager's view of the Swarm
      */
     public Dockerd awaitAllManagers(Duration limit) {
         try {
@@ -161,7 +160,7 @@ public final class SwarmCluster {
         }
     }
 
-    /** How each engine sees itself and the others, for messages. */
+    /** Describes each manager's view of the Swarm, for failure messages. */
     public String describe() {
         List<String> views = new ArrayList<>();
         for (Dockerd engine : managers) {
@@ -183,7 +182,7 @@ public final class SwarmCluster {
         return String.join("; ", views);
     }
 
-    /** How many calls to force a new cluster all engines together have received. */
+    /** Returns how many requests to force a new cluster the engines have received in total. */
     public long forceCalls() {
         return engines().stream().mapToLong(Dockerd::forceCalls).sum();
     }

@@ -6,22 +6,22 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Frames that the switch does not pass on although every cable is whole: a network that fell apart somewhere in its middle.
- * Each call replaces what was dropped before, in one step.
+ * Simulates network partitions by dropping frames in the switch, while all links stay up. Each call atomically replaces
+ * the previous rules.
  */
 public final class SwitchFilter {
     private static final String TABLE = "bridge lab_split";
 
     private final Lab lab;
 
-    /** The filter of a lab's switch; drops nothing yet. */
+    /** Creates a filter for the lab's switch. It initially drops nothing. */
     public SwitchFilter(Lab lab) {
         this.lab = lab;
     }
 
     /**
-     * Hosts of one side hear each other and no host of another one. A host on several sides, such as a gateway that both can
-     * still reach, hears them all; one on no side hears nobody.
+     * Partitions the network, so that hosts can only communicate if they are on the same side. A host may be on several
+     * sides, like a gateway that both can still reach. A host that is on no side is isolated.
      */
     public void split(List<List<Host>> sides) {
         Set<String> rules = new HashSet<>();
@@ -36,22 +36,22 @@ public final class SwitchFilter {
         replace(rules);
     }
 
-    /** What the host sends reaches nobody; it hears all that the others say. */
+    /** Drops everything that the host sends, while it still receives everything. */
     public void dropOutgoing(Host host) {
         replace(Set.of("iifname \"%s\" drop".formatted(host.link().port())));
     }
 
-    /** What the host sends reaches everybody but these; it hears all that they say. */
+    /** Drops only what the host sends to the given hosts. */
     public void dropOutgoing(Host host, List<Host> towards) {
         replace(towards.stream().map(to -> drop(host, to)).collect(Collectors.toSet()));
     }
 
-    /** The host hears nobody; what it says reaches all others. */
+    /** Drops everything that is sent to the host, while its own frames are still delivered. */
     public void dropIncoming(Host host) {
         replace(Set.of("oifname \"%s\" drop".formatted(host.link().port())));
     }
 
-    /** Passes everything on again. */
+    /** Removes all rules. */
     public void restore() {
         replace(Set.of());
     }

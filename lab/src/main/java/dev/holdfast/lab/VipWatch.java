@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Records who holds an address and when, from the kernel's own address events on every host, so nothing falls between
- * two samples. It answers the question that matters: were there two holders, and for how long?
+ * Records which hosts own a VIP, and when. It follows the kernel's address events instead of polling, so it detects
+ * even the briefest period in which two hosts own the VIP.
  */
 public final class VipWatch implements AutoCloseable {
     private static final Pattern EVENT = Pattern.compile("^\\[(\\S+)\\] (Deleted )?.*\\sinet6? ([^/\\s]+)[/\\s].*$");
@@ -34,13 +34,13 @@ public final class VipWatch implements AutoCloseable {
                             "monitor" + System.nanoTime(),
                             "sh",
                             "-c",
-                            // The time is that at which it reads the event: in real time where that is permitted, so
-                            // that a busy machine makes it no later. Of all cards: one that is deleted and made again
-                            // is another one to the kernel.
+                            // ip timestamps an event when it reads it, so request real-time priority to keep that
+                            // accurate on a busy machine. Monitor all interfaces, because one that is deleted and
+                            // recreated gets a new index.
                             "chrt --rr --pid 1 $$; exec ip -o -ts monitor address"));
         }
         for (Host host : hosts) {
-            // The monitor says nothing until something happens, so wait until it listens, and only then look.
+            // The monitor only reports changes. Read the initial state after it is listening, so that none is missed.
             awaitListening(host);
             if (host.holds(ip)) {
                 initialOwners.add(host);
@@ -53,7 +53,7 @@ public final class VipWatch implements AutoCloseable {
         if (monitor == null) {
             throw new LabException("no monitor on " + host);
         }
-        // /proc/net/netlink of the host lists every netlink socket with its owner's process id as port id.
+        // /proc/net/netlink lists the host's netlink sockets. The port ID of a process's first socket is its PID.
         Await.until(
                 "the address monitor of " + host,
                 Await.LIMIT,
@@ -63,11 +63,11 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /**
-     * A time during which one host held the address.
+     * A period during which one host owned the VIP.
      *
-     * @param host who
-     * @param from since when
-     * @param to until when; empty if it still does
+     * @param host the owner
+     * @param from the start of the period
+     * @param to the end of the period, or empty if the host still owns the VIP
      */
     public record Ownership(Host host, Instant from, Optional<Instant> to) {
         private Duration overlap(Ownership other, Instant since, Instant now) {
@@ -90,7 +90,7 @@ public final class VipWatch implements AutoCloseable {
         }
     }
 
-    /** All holdings so far, by their beginning. */
+    /** Returns all periods of ownership so far, ordered by their start. */
     public List<Ownership> ownerships() {
         List<Ownership> all = new ArrayList<>();
         monitors.forEach((host, monitor) -> {
@@ -117,7 +117,7 @@ public final class VipWatch implements AutoCloseable {
         return all;
     }
 
-    /** When this host first took the address at or after that moment, if it has. */
+    /** Returns when the host first acquired the VIP at or after the given time, if it has. */
     public Optional<Instant> takenBy(Host host, Instant atOrAfter) {
         return ownerships().stream()
                 .filter(ownership -> ownership.host() == host && !ownership.from().isBefore(atOrAfter))
@@ -126,16 +126,16 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /**
-     * Waits until this host takes the address at or after that moment.
+     * Waits until the host acquires the VIP at or after the given time.
      *
-     * @return when it did
+     * @return the time at which it acquired the VIP
      */
     public Instant awaitTakenBy(Host host, Instant atOrAfter, Duration limit) {
         return Await.value(
                 host + " to take " + ip, limit, () -> takenBy(host, atOrAfter).orElse(null));
     }
 
-    /** The longest time that any two hosts held the address together, counted from that moment on. */
+    /** Returns the longest period since the given time during which two hosts owned the VIP simultaneously. */
     public Duration longestOverlapSince(Instant since) {
         Instant now = Instant.now();
         List<Ownership> all = ownerships();

@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * A user-mode Linux guest with its own kernel and disk, systemd and Docker. It takes over the address of a {@link Host},
- * whose namespace then only bridges the guest to the switch, so {@link Link#cut()} works as for any other host. The lab
- * controls the guest through a second interface, which no fault affects. The guest's side of all this is in
- * {@code src/main/machine/root}.
+ * A user-mode Linux guest with its own kernel and disk, systemd and Docker. It takes over the address of a
+ * {@link Host}, whose namespace then only bridges the guest to the switch, so {@link Link#cut()} works as for any other
+ * host. The lab controls the guest through a second interface, which no fault affects. The guest's side of all this is
+ * in {@code src/main/machine/root}.
  */
 public final class VirtualMachine extends Engine {
     private static final String MEMORY = "1536M";
@@ -55,8 +55,9 @@ public final class VirtualMachine extends Engine {
     /**
      * Creates a machine that is powered off.
      *
-     * @param disk an ext4 image, which machines can share because each one keeps its changes in a file of its own
-     * @param cpu the CPU to run on. Every system call switches between two processes, which is faster on one CPU
+     * @param disk an ext4 image, which machines can share because each one keeps its changes in a copy-on-write file
+     * @param cpu the CPU to pin the guest to. Every system call in the guest switches between two processes, which is
+     *     faster on a single CPU
      */
     public VirtualMachine(Host host, Path kernel, Path disk, int cpu) {
         super(host);
@@ -66,7 +67,7 @@ public final class VirtualMachine extends Engine {
         host.exec("sh", "-ec", BRIDGE_TO_SWITCH);
     }
 
-    /** Returns the read-only path under which a guest finds a file of the lab's own machine. */
+    /** Returns the read-only path at which a guest sees a file of the machine that runs the lab. */
     public static String pathOf(Path file) {
         try {
             return "/mnt" + file.toRealPath();
@@ -75,7 +76,7 @@ public final class VirtualMachine extends Engine {
         }
     }
 
-    /** Starts the boot. {@link #awaitBoot} waits for its end. */
+    /** Starts booting. Call {@link #awaitBoot} to wait until the machine is up. */
     public void powerOn() {
         String mac = "02:00:"
                 + HexFormat.ofDelimiter(":")

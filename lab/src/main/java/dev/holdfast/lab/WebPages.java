@@ -8,13 +8,16 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 
-/** The pages that busybox serves in the test image at port 80: who it is, and what another service says. */
+/** The web pages that BusyBox serves on port 80 of the test image, and a client to read them. */
 public final class WebPages {
-    /** The name of the host. */
+    /** The path of the page that returns the name of the container's host. */
     public static final String NAME = "/";
-    /** Add the name of a service: what the one that this name leads to says at {@link #NAME}. */
+    /** Append a service name to this path to have the container fetch that service's {@link #NAME} page. */
     public static final String ASK = "/cgi-bin/ask?";
-    /** Add the name of a service: the same of all who have the name, a line each; {@link #SILENT} stands for who says nothing. */
+    /**
+     * Like {@link #ASK}, but queries every address that the name resolves to, and returns one line for each. The line
+     * of an address that does not respond contains {@link #SILENT}.
+     */
     static final String ASK_ALL = "/cgi-bin/ask-all?";
 
     static final String SILENT = "silent";
@@ -22,7 +25,7 @@ public final class WebPages {
     private WebPages() {}
 
     static void write(Path root) throws IOException {
-        // The engine writes the file; the name is an option of the service.
+        // Docker writes /etc/hostname, and Swarm.createWebService() sets it to the name of the node.
         Files.createSymbolicLink(root.resolve("index.html"), Path.of("/etc/hostname"));
         Files.createDirectories(root.resolve("cgi-bin"));
         script(root.resolve("cgi-bin/ask"), """
@@ -37,17 +40,17 @@ public final class WebPages {
             """.formatted(SILENT));
     }
 
-    /** What a host reads from another one; empty if nothing comes within some seconds. */
+    /** Fetches a page from one host to another. Returns an empty string on any error, or after a 5 s timeout. */
     public static String read(Host from, Host server, String path) {
         return read(from, server.address(), path);
     }
 
-    /** The same from whichever host has the address. */
+    /** Like {@link #read(Host, Host, String)}, from whichever host has the address. */
     public static String read(Host from, String ip, String path) {
         return read(from, ip, 80, path);
     }
 
-    /** The same from another port. */
+    /** Like {@link #read(Host, String, String)}, from the given port. */
     public static String read(Host from, String ip, int port, String path) {
         InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral(ip), port);
         return from.call(() -> {

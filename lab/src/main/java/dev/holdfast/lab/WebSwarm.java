@@ -3,7 +3,7 @@ package dev.holdfast.lab;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A web server on port 80 of every node, which can stop listening while its container runs on. */
+/** A web server on port 80 of every node, which can be made to stop listening while its container keeps running. */
 public final class WebSwarm {
     private static final String SERVER =
             "hostname >/index.html; while :; do [ -e /off ] || { httpd -f -h / & echo $! >/pid; wait; }; sleep 1; done";

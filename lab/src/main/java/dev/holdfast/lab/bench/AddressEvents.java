@@ -18,7 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Measures everyday events in which an address must stay where it is, or leave a host that only looks healthy. */
+/** Measures everyday events in which a VIP should either stay where it is, or leave a host that only looks healthy. */
 record AddressEvents() implements Benchmark {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
@@ -50,7 +50,7 @@ record AddressEvents() implements Benchmark {
         return readings;
     }
 
-    /** Two hosts without a Swarm share an address that follows a label. */
+    /** Measures two hosts without a Swarm, which share a service VIP that follows a labeled container. */
     private static Map<String, Reading> ofContainers(Contender contender, Plan plan) {
         try (Lab lab = Lab.create("bench")) {
             List<Dockerd> engines = List.of(Dockerd.start(lab.host("a"), lab), Dockerd.start(lab.host("b"), lab));
@@ -82,7 +82,7 @@ record AddressEvents() implements Benchmark {
             });
             return Map.of(
                     "freeze", freeze,
-                    // Without an outage, the milliseconds would only compare the machine's noise.
+                    // Round to seconds, because without an outage the milliseconds would only reflect noise.
                     "check-broken",
                             Reading.of((double) Math.round(broken.longestGap().toMillis() / 1000.0))
                                     .withNote(describe(broken)),
@@ -106,14 +106,14 @@ record AddressEvents() implements Benchmark {
                 "hostname >/index.html; exec httpd -f -h /");
     }
 
-    /** Three managers share the address from init. */
+    /** Measures three managers that share the main VIP. */
     private static Map<String, Reading> ofSwarm(Contender contender, Plan plan) {
         try (Lab lab = Lab.create("bench")) {
             SwarmCluster cluster = SwarmCluster.start(lab, 3, 0);
             WebSwarm web = new WebSwarm(cluster.engines(), cluster.gateway());
             Site site = Site.start(lab, cluster.gateway(), cluster.engines(), contender, AgentCluster.VIP);
             List<Double> gaps = new ArrayList<>();
-            // An even number of moves brings the address back to the host with the highest priority.
+            // An even number of failovers returns the VIP to the host with the highest priority.
             for (int i = 0; i < 2 * plan.handovers(); i++) {
                 Dockerd owner = site.owner();
                 web.exporterOnlyOn(owner);
@@ -144,7 +144,7 @@ record AddressEvents() implements Benchmark {
         return tally.failed() + " failed, longest wait " + tally.longestGap().toMillis() + " ms";
     }
 
-    /** One contender on each engine's host, and a client of their address. */
+    /** The contender running on every engine's host, and a client that sends requests to their VIP. */
     private record Site(List<Dockerd> engines, List<LabProcess> routers, String address, ShortRequests client) {
         static Site start(Lab lab, Host clientHost, List<Dockerd> engines, Contender contender, String address) {
             AgentCluster joined = new AgentCluster();

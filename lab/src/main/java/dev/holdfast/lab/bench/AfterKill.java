@@ -7,12 +7,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** How long a MASTER that was killed goes on holding the virtual address, which the other host has taken long since. */
+/** Measures how long the VIP stays on a host after its VRRP daemon, the MASTER, has been killed. */
 record AfterKill() implements Benchmark {
     private static final Duration OBSERVATION_TIME = Duration.ofSeconds(12);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
-    /** The shortest whole second not under Master_Down is 4 s; the kernel looks at lifetimes up to half a second late. */
+    /**
+     * The goal. The VIP's lifetime is Master_Down_Interval rounded up to 4 s, and the kernel may notice its expiry up
+     * to half a second late.
+     */
     private static final double LIMIT_SECONDS = 4.5;
 
     @Override
@@ -43,16 +46,16 @@ record AfterKill() implements Benchmark {
         return Map.of("gone", Reading.of(Percentiles.of(seconds, 100), seconds));
     }
 
-    /** When the address went, in seconds after the kill. */
+    /** Returns how many seconds after the kill the VIP disappeared, or empty if it stayed. */
     private static Optional<Double> kill(Contender contender) {
         try (Pair pair = new Pair(contender, RouterConfig.one(2, 1000, Pair.LOW))) {
             Host dead = pair.high();
             Running master = pair.launchHigh();
             pair.launchLow();
             pair.awaitSettled();
-            // Not a moment after it became MASTER, when a lifetime has just begun.
+            // Wait, so that the kill does not coincide with the start of the VIP's first lifetime.
             Pair.sleep(Duration.ofSeconds(2));
-            // The whole group: the death of its parent alone would have keepalived clean up.
+            // Kill the whole process group. If only its parent process died, keepalived would clean up.
             master.process().kill();
             long killed = System.nanoTime();
             while (System.nanoTime() - killed < OBSERVATION_TIME.toNanos()) {

@@ -1,10 +1,10 @@
 package dev.holdfast.lab.bench;
 
 /**
- * What must not happen while nothing is wrong with the network.
+ * Counts the state transitions that should never happen while the network is healthy.
  *
- * @param taken how often an instance of the lower priority became MASTER
- * @param left how often an instance of the higher priority stopped being MASTER, or could not become it
+ * @param taken how often a lower-priority instance became MASTER
+ * @param left how often a higher-priority instance entered BACKUP or FAULT
  */
 record Anomalies(int taken, int left) {
     static Anomalies of(Running high, Running low) {

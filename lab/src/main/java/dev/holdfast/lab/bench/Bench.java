@@ -12,16 +12,15 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The bench's entry. Exit code 0 when everything wanted could be measured, goals met or not; 1 when something could not; 2
- * for wrong usage.
+ * Implements {@code ./dev bench}. Exits with 0 if everything was measured, whether or not the goals were met, with 1 if
+ * a measurement failed, and with 2 on a usage error.
  */
 public final class Bench {
-    /** The property in which ./dev names the image that the lab starts. */
+    /** The system property in which {@code ./dev} passes the directory of the Holdfast build to measure. */
     private static final String HOME = "holdfast.home";
 
     private Bench() {}
 
-    /** Runs it. */
     public static void main(String[] arguments) {
         System.exit(run(List.of(arguments)));
     }
@@ -69,7 +68,7 @@ public final class Bench {
                 readings.put(
                         contender, contender == Contender.HOLDFAST ? withBaseline(measured, benchmark, plan) : measured);
             } catch (LabException e) {
-                // One that cannot be measured must not cost the others.
+                // Carry on, so that one failure does not lose the other results.
                 System.err.println("bench: not measured: " + e.getMessage());
                 failures.add(new Failure(benchmark, contender));
                 Reading none = Reading.none("not measured: " + firstLine(e));
@@ -79,7 +78,7 @@ public final class Bench {
         return new Result(benchmark, readings);
     }
 
-    /** Measures the build that {@code BASELINE} names too, if any, and notes its values and the ratios. */
+    /** Also measures the build that {@code BASELINE} points to, if set, and adds its values and ratios as notes. */
     private static Map<String, Reading> withBaseline(Map<String, Reading> ours, Benchmark benchmark, Plan plan) {
         String baseline = System.getenv("BASELINE");
         if (baseline == null) {

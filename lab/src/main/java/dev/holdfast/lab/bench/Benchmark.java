@@ -3,22 +3,22 @@ package dev.holdfast.lab.bench;
 import java.util.List;
 import java.util.Map;
 
-/** One thing that is measured of every contender in the same way. */
+/** A measurement that is performed in the same way for each {@link Contender}. */
 interface Benchmark {
-    /** A word or two with hyphens, unique. */
+    /** Returns the unique name that {@code --only} accepts, such as {@code start-up}. */
     String key();
 
-    /** What is measured, for people. */
+    /** Returns the heading in the results table. */
     String title();
 
-    /** Its lines in the table. */
+    /** Returns the metrics, each of which is a row in the results table. */
     List<Metric> metrics();
 
     /**
-     * Measures in a lab of its own, which is gone afterwards.
+     * Performs the measurement in a temporary lab.
      *
-     * @return a reading for each metric, by its key
-     * @throws dev.holdfast.lab.LabException if it cannot be measured
+     * @return a reading for each metric, by the metric's key
+     * @throws dev.holdfast.lab.LabException if the measurement fails
      */
     Map<String, Reading> measure(Contender contender, Plan plan);
 }

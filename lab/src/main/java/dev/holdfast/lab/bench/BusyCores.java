@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** A busy loop on every core, as many as there are cores and at least two: nobody may take over because of that. */
+/** Checks that CPU load causes no spurious failovers, by running one busy loop per core, and at least two. */
 record BusyCores() implements Benchmark {
     private static final int INTERVAL_MILLIS = 100;
 

@@ -6,9 +6,9 @@ import dev.holdfast.lab.Keepalived;
 import dev.holdfast.lab.LabProcess;
 import java.util.regex.Pattern;
 
-/** The programs that are measured side by side. */
+/** The programs that the benchmarks compare. */
 enum Contender {
-    /** The built image. */
+    /** The Holdfast build in this repository. */
     HOLDFAST {
         @Override
         String version() {
@@ -20,7 +20,7 @@ enum Contender {
             return new RunningHoldfast(AgentProcess.launch(host, config.holdfast(host)));
         }
     },
-    /** The installed one, or the binary that {@code KEEPALIVED} names. */
+    /** The binary that the environment variable {@code KEEPALIVED} specifies, or else the installed one. */
     KEEPALIVED {
         @Override
         String version() {
@@ -33,15 +33,15 @@ enum Contender {
         }
     };
 
-    /** Its name in words and as a key. */
+    /** Returns the name that is used in the table and in JSON. */
     String label() {
         return name().toLowerCase(java.util.Locale.ROOT);
     }
 
-    /** The version it tells. */
+    /** Returns the version number that the program reports. */
     abstract String version();
 
-    /** Starts it on a host; does not wait. */
+    /** Starts the program on a host, without waiting for it. */
     abstract Running launch(Host host, RouterConfig config);
 
     private record RunningHoldfast(AgentProcess agent) implements Running {
@@ -52,7 +52,7 @@ enum Contender {
 
         @Override
         public int timesEntered(String state) {
-            // By the metric and not by the log: the log may drop lines under load, and says so.
+            // Use the metric, because the log may drop lines under load.
             return (int) agent.metric("holdfast_vrrp_transitions_total", "to", state);
         }
     }

@@ -9,15 +9,15 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * How long after Master_Down a BACKUP takes over.
+ * Measures how long after the expiry of Master_Down_Interval a BACKUP takes over.
  *
- * @param intervalMillis the advertisement interval, of version 3
- * @param fresh whether each take-over is the first one of newly started processes, when nothing has run warm
+ * @param intervalMillis the VRRPv3 advertisement interval
+ * @param fresh whether each failover uses newly started processes, whose code has not warmed up yet
  */
 record Failover(int intervalMillis, boolean fresh) implements Benchmark {
     private static final double LIMIT_MILLIS = 2;
 
-    /** Six adverts of 100 ms, so that the faster ones get the same. */
+    /** The time allowed for startup. It equals six advertisements at 100 ms, so that faster intervals get as long. */
     private static final Duration STARTED = Duration.ofMillis(600);
 
     @Override
@@ -75,8 +75,8 @@ record Failover(int intervalMillis, boolean fresh) implements Benchmark {
             pair.launchLow();
             pair.awaitSettled();
             if (fresh) {
-                // With fast adverts the MASTER would be lost while its successor starts. What a start takes is
-                // another figure.
+                // With a short interval, the cut could come while the successor is still starting. StartUp measures
+                // that separately.
                 pair.awaitListening();
                 Pair.sleep(STARTED);
             }

@@ -5,30 +5,30 @@ import java.util.Locale;
 import java.util.OptionalDouble;
 import java.util.stream.Collectors;
 
-/** What a value of Holdfast's has to reach. */
+/** The target that Holdfast should meet for a metric, either in absolute terms or relative to keepalived. */
 sealed interface Goal {
-    /** How it came out. */
+    /** Whether a goal was met. */
     enum Verdict {
         MET,
         MISSED,
-        /** A value that it takes is missing. */
+        /** A value that the goal depends on could not be measured. */
         UNKNOWN,
         /** The metric has no goal. */
         NONE;
 
-        /** In lower case, for people and for JSON. */
+        /** Returns the text that is used in the table and in JSON. */
         String label() {
             return this == NONE ? "" : name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** Judges a value by itself or by that of keepalived. */
+    /** Evaluates the goal, given Holdfast's value ({@code ours}) and keepalived's ({@code theirs}). */
     Verdict evaluate(OptionalDouble ours, OptionalDouble theirs);
 
-    /** For people. */
+    /** Describes the goal for the results table. */
     String text();
 
-    /** None: the metric informs. */
+    /** No goal. The metric is only reported for information. */
     record Informational() implements Goal {
         @Override
         public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
@@ -41,7 +41,7 @@ sealed interface Goal {
         }
     }
 
-    /** The limit itself is still good. */
+    /** An inclusive upper limit. */
     record AtMost(double limit) implements Goal {
         @Override
         public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
@@ -54,7 +54,7 @@ sealed interface Goal {
         }
     }
 
-    /** Of what there should be much; the limit itself is good. */
+    /** An inclusive lower limit. */
     record AtLeast(double limit) implements Goal {
         @Override
         public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
@@ -67,7 +67,7 @@ sealed interface Goal {
         }
     }
 
-    /** The limit itself is too much. */
+    /** An exclusive upper limit. */
     record Under(double limit) implements Goal {
         @Override
         public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
@@ -80,7 +80,7 @@ sealed interface Goal {
         }
     }
 
-    /** At most this share of keepalived's value. */
+    /** At most keepalived's value multiplied by {@code share}. */
     record RatioToKeepalived(double share) implements Goal {
         @Override
         public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
@@ -93,7 +93,7 @@ sealed interface Goal {
         }
     }
 
-    /** At most this much above keepalived's value. */
+    /** At most keepalived's value plus {@code margin}. */
     record MarginOverKeepalived(double margin) implements Goal {
         @Override
         public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
@@ -106,7 +106,7 @@ sealed interface Goal {
         }
     }
 
-    /** All of them: one missed is missed, whatever is unknown of the others. */
+    /** Requires all the goals. If one is missed, so is the combination, even if others are unknown. */
     record All(List<Goal> goals) implements Goal {
         @Override
         public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {

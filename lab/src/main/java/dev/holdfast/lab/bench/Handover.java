@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** How many of 1000 questions a second stay unanswered when the MASTER is stopped on purpose. */
+/** Measures how many of 1,000 requests per second are lost when the MASTER is stopped gracefully. */
 record Handover() implements Benchmark {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Duration AFTERWARDS = Duration.ofSeconds(1);

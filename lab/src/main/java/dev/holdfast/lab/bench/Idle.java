@@ -9,13 +9,19 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** What the agent costs on a quiet day: the MASTER of three managers and some workers, set up by init and join. */
+/**
+ * Measures the resource usage of an idle agent, on the MASTER of a Swarm with three managers and any remaining hosts as
+ * workers.
+ */
 record Idle(int hosts) implements Benchmark {
 
-    /** After a start the agent looks more often. */
+    /** The warm-up time for quick runs. The agent polls Docker more often right after it starts. */
     private static final Duration QUICK_SETTLE = Duration.ofMinutes(2);
 
-    /** Java compiles a method after some hundred calls, and an idle agent calls few more than once a second. */
+    /**
+     * The warm-up time for full runs. The JIT compiles a method after a few hundred calls, and an idle agent calls most
+     * methods less than once per second.
+     */
     private static final Duration SETTLE = Duration.ofMinutes(10);
 
     private static final Duration WATCH = Duration.ofMinutes(1);
@@ -58,7 +64,7 @@ record Idle(int hosts) implements Benchmark {
                     .getFirst()
                     .process()
                     .pid();
-            // A host that has been scraped keeps more in memory.
+            // Scrape the metrics once, because an agent that has been scraped uses more memory.
             engine.host().exec("curl", "-s", "--noproxy", "*", "http://localhost:9651/metrics");
             Pair.sleep(plan.equals(Plan.QUICK) ? QUICK_SETTLE : SETTLE);
             long before = engine.requests();

@@ -7,12 +7,12 @@ import java.nio.file.Path;
 import java.time.Instant;
 
 /**
- * Where and when was measured.
+ * Describes the machine and the time of a run.
  *
- * @param date of the beginning
- * @param kernel its release
- * @param cores how many
- * @param loadBefore the load average over one minute, before anything was started
+ * @param date when the run started
+ * @param kernel the kernel release
+ * @param cores the number of CPUs
+ * @param loadBefore the one-minute load average before anything was started
  */
 record Machine(Instant date, String kernel, int cores, double loadBefore) {
     static Machine now() {
@@ -23,7 +23,7 @@ record Machine(Instant date, String kernel, int cores, double loadBefore) {
                 load());
     }
 
-    /** The load average over one minute. */
+    /** Returns the one-minute load average. */
     static double load() {
         try {
             String loadavg = Files.readString(Path.of("/proc/loadavg"));

@@ -22,13 +22,14 @@ import java.util.concurrent.Future;
 import java.util.stream.DoubleStream;
 
 /**
- * A Swarm loses its leader's host, which is also MASTER and runs the only service, and perhaps more of its managers: silently, for a minute. Both
- * contenders have the same priorities and adverts of one second. Beside keepalived is the notify script that such
- * installations have: on MASTER, if no leader is listed, it forces a new cluster until that has succeeded. Holdfast has its
- * defaults.
+ * Measures what happens when managers are disconnected for at least a minute. They include the leader, whose host is
+ * also the MASTER and runs the only service.
  *
- * @param managers how many the Swarm has
- * @param lost how many of them are cut off
+ * <p>Both contenders use the same priorities and an advertisement interval of one second. Holdfast has its default
+ * settings. keepalived has the commonly used notify script, which forces a new cluster if a new MASTER sees no leader.
+ *
+ * @param managers the number of managers in the Swarm
+ * @param lost how many of them are disconnected
  */
 record ManagersLost(int managers, int lost) implements Benchmark {
     private static final String VIP = AgentCluster.VIP;
@@ -51,7 +52,7 @@ record ManagersLost(int managers, int lost) implements Benchmark {
         return managers - lost > managers / 2;
     }
 
-    /** How many forces it takes. */
+    /** Returns how many forced recoveries are justified. Any more count as unnecessary. */
     private int neededForces() {
         return quorumSurvives() ? 0 : 1;
     }
@@ -67,7 +68,12 @@ record ManagersLost(int managers, int lost) implements Benchmark {
                 new Metric("things", "things lost of a service, secret, config, network", "", new Goal.AtMost(0)));
     }
 
-    /** What one trial came to; the time in seconds, infinite if no leader came. */
+    /**
+     * The result of one trial.
+     *
+     * @param leader the seconds until the Swarm had a leader again, or infinity if it never did
+     * @param objects how many services, secrets, configs and networks were lost
+     */
     private record Trial(int forces, double leader, int managers, int leaders, int objects) {}
 
     @Override
@@ -90,7 +96,7 @@ record ManagersLost(int managers, int lost) implements Benchmark {
                 "things", Reading.of(sum(trials.stream().mapToDouble(Trial::objects))));
     }
 
-    /** All at once, each in a lab of its own: nearly all of their time is waiting. */
+    /** Runs the trials concurrently in separate labs, because they spend nearly all of their time waiting. */
     private List<Trial> trials(Contender contender, Plan plan) {
         Callable<Trial> one = () -> {
             try (Lab lab = Lab.create("bench")) {
@@ -168,7 +174,10 @@ record ManagersLost(int managers, int lost) implements Benchmark {
                         : objects(before) - objects(SwarmCluster.Contents.of(leaders.getFirst())));
     }
 
-    /** While every service runs, Holdfast gives the lost hosts ten minutes. Where the task lands must not be left to chance. */
+    /**
+     * Moves the service to a host that will be lost. If it ran on a survivor, no service would be down, and Holdfast
+     * would wait ten minutes for the lost hosts.
+     */
     private static void moveServiceTo(Dockerd engine) {
         for (String change : List.of("--constraint-add", "--constraint-rm")) {
             engine.docker(

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** 255 virtual routers with 100 adverts a second each: wrong take-overs, and what it costs on both sides. */
+/** Measures spurious failovers and CPU usage with 255 instances that each send 100 advertisements per second. */
 record ManyAdverts() implements Benchmark {
     private static final int INSTANCES = 255;
     private static final int INTERVAL_MILLIS = 10;
@@ -41,7 +41,7 @@ record ManyAdverts() implements Benchmark {
         RouterConfig config = RouterConfig.one(3, INTERVAL_MILLIS, Pair.LOW).times(INSTANCES);
         try (Pair pair = new Pair(contender, config)) {
             Running master = pair.launchHigh();
-            // Alone first: who may start together with whom is a figure of its own.
+            // Let the MASTER settle first. StartTogether measures a simultaneous start.
             pair.awaitSettled();
             Running backup = pair.launchLow();
             Pair.sleep(WARM_UP);
@@ -66,7 +66,7 @@ record ManyAdverts() implements Benchmark {
         }
     }
 
-    /** A program that falls behind uses little CPU, which is no merit. */
+    /** Returns a caveat if the program fell behind the target rate, which makes its CPU usage look too good. */
     static String shortfall(double rate) {
         double wanted = INSTANCES * 1000.0 / INTERVAL_MILLIS;
         return rate > wanted * 0.9

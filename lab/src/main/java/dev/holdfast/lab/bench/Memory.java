@@ -9,7 +9,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
-/** Resident memory with one virtual router. Holdfast is one of three managers, set up by init and join, and is in use. */
+/**
+ * Measures resident memory with one VRRP instance. Holdfast runs on one of three Swarm managers, and its metrics and
+ * status are queried regularly.
+ */
 record Memory() implements Benchmark {
     private static final double LIMIT_MEGABYTES = 140;
     private static final Duration SCRAPE_INTERVAL = Duration.ofSeconds(15);
@@ -33,7 +36,7 @@ record Memory() implements Benchmark {
     public Map<String, Reading> measure(Contender contender, Plan plan) {
         try (Lab lab = Lab.create("bench")) {
             if (contender != Contender.HOLDFAST) {
-                // keepalived allocates nothing more after its start.
+                // A short wait is enough, because keepalived allocates no more memory after it has started.
                 Running router = contender.launch(lab.host("node"), RouterConfig.one(2, 1000, Pair.LOW));
                 Pair.sleep(Plan.QUICK.memory());
                 return read(router.process().pid(), Plan.QUICK.memory());

@@ -1,11 +1,11 @@
 package dev.holdfast.lab.bench;
 
 /**
- * One line of the table.
+ * A row of the results table.
  *
- * @param key for JSON, unique in its figure
- * @param label for people
- * @param unit for example {@code ms}; empty for counts
- * @param goal what Holdfast has to reach
+ * @param key the name in JSON, which is unique within the benchmark
+ * @param label the name in the table
+ * @param unit the unit, such as {@code ms}, or an empty string for a count
+ * @param goal the target for Holdfast
  */
 record Metric(String key, String label, String unit, Goal goal) {}

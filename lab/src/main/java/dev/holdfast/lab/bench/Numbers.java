@@ -2,11 +2,11 @@ package dev.holdfast.lab.bench;
 
 import java.util.Locale;
 
-/** Numbers as people read them. */
+/** Formats numbers for the results table. */
 final class Numbers {
     private Numbers() {}
 
-    /** Three significant digits, whole numbers without a fraction. */
+    /** Formats a value with about three significant digits, an integer without a fraction, and infinity as "never". */
     static String text(double value) {
         if (Double.isInfinite(value)) {
             return "never";

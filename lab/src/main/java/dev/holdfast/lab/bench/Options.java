@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the command line asks for.
+ * The command-line options of {@code ./dev bench}.
  *
- * @param suite which bench
- * @param quick whether a first impression is enough
- * @param json where the JSON goes; empty: nowhere
- * @param only the keys of the figures that are wanted; empty: all
+ * @param suite the suite to run
+ * @param quick whether to run fewer and shorter trials
+ * @param json the file to write the results to, if any
+ * @param only the keys of the benchmarks to run, or an empty list for all
  */
 record Options(Suite suite, boolean quick, Optional<Path> json, List<String> only) {
     static final String USAGE = """
@@ -25,9 +25,9 @@ record Options(Suite suite, boolean quick, Optional<Path> json, List<String> onl
             """.formatted(keys(Suite.VRRP), keys(Suite.HEAL));
 
     /**
-     * Reads the command line.
+     * Parses the command line.
      *
-     * @throws IllegalArgumentException saying what is wrong
+     * @throws IllegalArgumentException with a message for the user, if the arguments are invalid
      */
     static Options parse(List<String> arguments) {
         Deque<String> rest = new ArrayDeque<>(arguments);

@@ -7,8 +7,8 @@ import dev.holdfast.lab.LabException;
 import java.time.Duration;
 
 /**
- * Two hosts that share virtual routers, both with the same program: {@code high} is to be MASTER and {@code low} its
- * BACKUP. Closing it removes its lab.
+ * Two hosts that run the same contender with the same virtual routers. {@code high} has the higher priority and should
+ * be MASTER, and {@code low} should be BACKUP. Closing the pair removes its lab.
  */
 final class Pair implements AutoCloseable {
     static final int HIGH = 200;
@@ -21,7 +21,7 @@ final class Pair implements AutoCloseable {
     private final Host high;
     private final Host low;
 
-    /** Makes the hosts and starts nothing on them. */
+    /** Creates the hosts, without starting anything on them. */
     Pair(Contender contender, RouterConfig config) {
         this.contender = contender;
         this.config = config;
@@ -50,7 +50,7 @@ final class Pair implements AutoCloseable {
         return contender.launch(low, config.withPriority(LOW));
     }
 
-    /** Waits until the higher priority holds all virtual addresses, alone. */
+    /** Waits until {@code high} owns all VIPs and {@code low} owns none. */
     void awaitSettled() {
         Await.until(
                 "the higher priority alone to hold " + config.instances() + " virtual addresses",
@@ -58,7 +58,7 @@ final class Pair implements AutoCloseable {
                 () -> held(high) == config.instances() && held(low) == 0);
     }
 
-    /** Waits until the lower priority hears adverts, too: it has joined their group, 224.0.0.18. */
+    /** Waits until {@code low} can receive advertisements, which is when it has joined the group 224.0.0.18. */
     void awaitListening() {
         Await.until(
                 low + " to join the group of VRRP",
@@ -66,14 +66,14 @@ final class Pair implements AutoCloseable {
                 () -> low.exec("cat", "/proc/net/igmp").contains("120000E0"));
     }
 
-    /** How many virtual addresses a host holds. */
+    /** Returns how many VIPs a host owns. */
     static long held(Host host) {
         return host.addresses().stream()
                 .filter(address -> address.startsWith("10.78.0.") || address.equals(RouterConfig.VIP))
                 .count();
     }
 
-    /** Lets time go by: what is measured is what happens in it. */
+    /** Sleeps for a fixed time, for use when that time is the measurement window. */
     static void sleep(Duration time) {
         try {
             Thread.sleep(time);

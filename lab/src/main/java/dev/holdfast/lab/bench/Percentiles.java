@@ -2,15 +2,15 @@ package dev.holdfast.lab.bench;
 
 import java.util.List;
 
-/** Percentiles by nearest rank: always a value that was really measured. */
+/** Computes percentiles with the nearest-rank method, so the result is always a value that was actually measured. */
 final class Percentiles {
     private Percentiles() {}
 
     /**
-     * The smallest sample that at least this share of all samples does not exceed.
+     * Returns the smallest sample that is greater than or equal to the given percentage of all samples.
      *
-     * @param percent over 0, at most 100
-     * @throws IllegalArgumentException without samples, or for a percentage out of range
+     * @param percent greater than 0 and at most 100
+     * @throws IllegalArgumentException if there are no samples or the percentage is out of range
      */
     static double of(List<Double> samples, double percent) {
         if (samples.isEmpty() || !(percent > 0 && percent <= 100)) {

@@ -3,19 +3,19 @@ package dev.holdfast.lab.bench;
 import java.time.Duration;
 
 /**
- * How long and how often is measured.
+ * The durations and repetition counts of the benchmarks.
  *
- * @param trials take-overs from one pair of processes
- * @param freshTrials take-overs that are the first ones of their processes
- * @param handovers planned hand-overs
- * @param load how long many adverts are sent
- * @param busy how long the cores are kept busy
- * @param kills how often a MASTER is killed
- * @param starts how often a start is timed
- * @param restarts how often a restart is timed under each limit
- * @param memory after which time the memory is read
+ * @param trials the number of failovers between the same two processes
+ * @param freshTrials the number of failovers that each use newly started processes
+ * @param handovers the number of planned handovers, which other benchmarks also use as their repetition count
+ * @param load how long {@link ManyAdverts} measures
+ * @param busy how long {@link BusyCores} keeps the CPUs busy
+ * @param kills how often the MASTER is killed, or a service is updated or drained
+ * @param starts how often the startup time is measured
+ * @param restarts how often a restart is measured under each CPU limit
+ * @param memory how long the agent runs before its memory usage is read
  * @param heals how often a Swarm loses managers
- * @param healWatch after which time from their return the Swarm is looked at
+ * @param healWatch how long after the managers return the Swarm is inspected
  */
 record Plan(
         int trials,
@@ -29,7 +29,7 @@ record Plan(
         Duration memory,
         int heals,
         Duration healWatch) {
-    /** What the goals are stated for. */
+    /** The plan that the goals are defined for. */
     static final Plan FULL = new Plan(
             100,
             100,
@@ -43,7 +43,7 @@ record Plan(
             3,
             Duration.ofMinutes(5));
 
-    /** A first impression. */
+    /** The plan for {@code --quick}, which gives a rough estimate. */
     static final Plan QUICK = new Plan(
             15,
             3,

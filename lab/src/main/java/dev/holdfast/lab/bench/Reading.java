@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.OptionalDouble;
 
 /**
- * What was read for one metric of one contender.
+ * The measured value of one metric for one contender.
  *
- * @param value in the metric's unit; infinite for what did not happen while it was watched; empty if nothing could be read.
- *     In both cases the note says more
- * @param note what one should know about it; may be empty
- * @param samples what the value was drawn from, in the order of the trials; may be empty
+ * @param value the value in the metric's unit. It is infinite if the awaited event never happened, and empty if nothing
+ *     could be measured. In both cases, the note explains why
+ * @param note a remark to show below the table, or an empty string
+ * @param samples the individual measurements in chronological order, if any
  */
 record Reading(OptionalDouble value, String note, List<Double> samples) {
     static Reading of(double value) {
@@ -20,7 +20,7 @@ record Reading(OptionalDouble value, String note, List<Double> samples) {
         return new Reading(OptionalDouble.empty(), why, List.of());
     }
 
-    /** It did not happen while it was watched. */
+    /** Returns a reading for an event that did not happen during the observation. */
     static Reading never(String watched) {
         return new Reading(OptionalDouble.of(Double.POSITIVE_INFINITY), watched, List.of());
     }

@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.OptionalDouble;
 
 /**
- * A whole run.
+ * The results of a whole run.
  *
- * @param suite what was measured
- * @param quick whether it gives a first impression only
- * @param machine where and when
- * @param loadAfter the load average over one minute at the end
- * @param versions of the contenders
- * @param results in the order of the table
+ * @param suite the suite that was run
+ * @param quick whether {@code --quick} was used
+ * @param machine the machine and the time of the run
+ * @param loadAfter the one-minute load average at the end
+ * @param versions the version of each contender
+ * @param results the results, in the order of the table
  */
 record Report(
         Suite suite,
@@ -28,7 +28,7 @@ record Report(
         List<Result> results) {
     private static final ObjectMapper JSON = new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
 
-    /** As JSON; what could not be measured or never happened is null, with a note. */
+    /** Formats the report as JSON. A value that is missing or infinite becomes null, and has a note. */
     String json() {
         ObjectNode root = JSON.createObjectNode();
         root.put("bench", suite.key());
@@ -80,7 +80,7 @@ record Report(
     }
 
     private static void put(ObjectNode node, String key, OptionalDouble value) {
-        // JSON has no infinity; the note beside it says that it never happened.
+        // JSON cannot represent infinity. The reading's note explains that the event never happened.
         if (value.isPresent() && Double.isFinite(value.getAsDouble())) {
             node.put(key, value.getAsDouble());
         } else {

@@ -4,17 +4,16 @@ import java.util.Map;
 import java.util.OptionalDouble;
 
 /**
- * A figure with what was read.
+ * The readings of one benchmark.
  *
- * @param benchmark which
- * @param readings by contender and metric key; nothing is missing
+ * @param readings the readings by contender and metric key
  */
 record Result(Benchmark benchmark, Map<Contender, Map<String, Reading>> readings) {
     Reading reading(Contender contender, Metric metric) {
         return readings.getOrDefault(contender, Map.of()).getOrDefault(metric.key(), Reading.none("not measured"));
     }
 
-    /** Holdfast's value divided by keepalived's; empty where that says nothing. */
+    /** Returns Holdfast's value divided by keepalived's, or empty if that ratio is undefined. */
     OptionalDouble ratio(Metric metric) {
         OptionalDouble ours = reading(Contender.HOLDFAST, metric).value();
         OptionalDouble theirs = reading(Contender.KEEPALIVED, metric).value();

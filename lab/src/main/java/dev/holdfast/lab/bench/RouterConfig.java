@@ -6,19 +6,20 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * What both programs are told, each in its own language: the same virtual routers, everything else by default.
+ * A VRRP configuration that can be rendered for either contender. All other settings keep their defaults.
  *
  * @param version 2 or 3
- * @param intervalMillis the advertisement interval; whole seconds in version 2
- * @param priority 1..255
- * @param instances how many virtual routers, 1..255, with the ids 1, 2, ...
- * @param clustered whether Holdfast also looks for a Swarm, opens the channel and signs its adverts, as after init
+ * @param intervalMillis the advertisement interval, which must be whole seconds for version 2
+ * @param priority from 1 to 255
+ * @param instances the number of virtual routers, from 1 to 255, whose IDs count up from 1
+ * @param clustered whether Holdfast also looks for a Swarm, opens the peer channel and signs its advertisements, as it
+ *     does after {@code holdfast init}
  */
 record RouterConfig(int version, int intervalMillis, int priority, int instances, boolean clustered) {
-    /** The virtual address of the first virtual router, in the network of the lab's hosts. */
+    /** The VIP of the first virtual router, which is in the subnet of the lab's hosts. */
     static final String VIP = "10.77.0.100";
 
-    /** The priority of who owns the address: MASTER at once (RFC 9568 section 6.4.1). */
+    /** The priority of the address owner, which becomes MASTER immediately (RFC 9568, section 6.4.1). */
     static final int OWNER = 255;
 
     static RouterConfig one(int version, int intervalMillis, int priority) {
@@ -37,12 +38,12 @@ record RouterConfig(int version, int intervalMillis, int priority, int instances
         return new RouterConfig(version, intervalMillis, priority, instances, true);
     }
 
-    /** The address of the n-th virtual router with its prefix, n from 1. */
+    /** Returns the VIP of the n-th virtual router, counting from 1, with its prefix length. */
     private static String address(int n) {
         return n == 1 ? VIP + "/24" : "10.78.0." + n + "/32";
     }
 
-    /** As holdfast.conf. */
+    /** Renders the configuration as holdfast.conf. */
     String holdfast(Host host) {
         String routers = IntStream.rangeClosed(1, instances)
                 .mapToObj(n -> """
@@ -69,7 +70,10 @@ record RouterConfig(int version, int intervalMillis, int priority, int instances
                 + (clustered ? AgentCluster.sameSecret(host) : "");
     }
 
-    /** As keepalived.conf. Without MASTER as initial state its owner of the address would wait for Master_Down first. */
+    /**
+     * Renders the configuration as keepalived.conf. An address owner gets the initial state MASTER, because keepalived
+     * would otherwise wait for Master_Down_Interval first.
+     */
     String keepalived(Host host) {
         return IntStream.rangeClosed(1, instances)
                 .mapToObj(n -> """

@@ -4,21 +4,21 @@ import dev.holdfast.lab.LabException;
 import dev.holdfast.lab.LabProcess;
 import java.time.Duration;
 
-/** A started contender. */
+/** A running {@link Contender}. */
 interface Running extends AutoCloseable {
     Duration STOP_LIMIT = Duration.ofSeconds(20);
 
-    /** Its process; helpers it forks are descendants. */
+    /** Returns the main process. Any helper processes are its descendants. */
     LabProcess process();
 
     /**
-     * How often its instances have entered a state since it started, by its own account.
+     * Returns how often the program reports that its instances have entered a state since it started.
      *
      * @param state {@code MASTER}, {@code BACKUP} or {@code FAULT}
      */
     int timesEntered(String state);
 
-    /** What its processes have used so far. */
+    /** Returns the CPU time and memory of the process and its descendants. */
     default Usage usage() {
         if (!process().isAlive()) {
             throw new LabException(process().name() + " has ended: " + process().log());
@@ -26,7 +26,7 @@ interface Running extends AutoCloseable {
         return Usage.of(process().pid());
     }
 
-    /** Ends it as an administrator would, so that it takes its addresses away. */
+    /** Stops the program gracefully, so that it removes its VIPs. */
     default void stop() {
         process().signal("TERM");
         process().awaitExit(STOP_LIMIT);

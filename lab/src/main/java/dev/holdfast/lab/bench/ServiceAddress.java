@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** What a client of the nginx example sees when the container under the address goes away. */
+/** Measures what a client of the nginx example experiences when the container behind the service VIP goes away. */
 record ServiceAddress() implements Benchmark {
     @Override
     public String key() {
@@ -73,7 +73,7 @@ record ServiceAddress() implements Benchmark {
         return Reading.of(10_000.0 * failed / all).withNote(failed + " of " + all);
     }
 
-    /** {@return how to reboot the hosts} */
+    /** Starts the agents, and returns an action that reboots each host in turn. */
     private static Supplier<ShortRequests.Tally> startAgents(NginxSite site) {
         List<AgentProcess> agents = site.startAgents();
         List<Host> hosts = SwarmCluster.hosts(site.engines());
@@ -82,7 +82,7 @@ record ServiceAddress() implements Benchmark {
                 host -> agents.get(hosts.indexOf(host)).restart());
     }
 
-    /** {@return how to reboot the hosts} Like a service's address in Holdfast, it does not preempt. */
+    /** Starts keepalived, and returns an action that reboots each host in turn. */
     private static Supplier<ShortRequests.Tally> startKeepalived(NginxSite site) {
         List<Host> hosts = SwarmCluster.hosts(site.engines());
         Map<Host, Keepalived> running = new HashMap<>();
@@ -92,7 +92,10 @@ record ServiceAddress() implements Benchmark {
                 site.reboot(host -> Objects.requireNonNull(running.get(host)).stop(), start);
     }
 
-    /** Starts keepalived with a check of port 80. Rank 0 has the highest priority. */
+    /**
+     * Starts keepalived with a health check of port 80. Rank 0 has the highest priority. Preemption is off, as it is
+     * for Holdfast's service VIPs.
+     */
     static Keepalived keepalived(Host host, int rank, String address) {
         return Keepalived.launch(host, """
             global_defs {

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The shop loses two of its three hosts, the MASTER among them, for the same time under each tool. Each figure has two lines, which
- * set the same run of Holdfast against keepalived alone and against keepalived with the script.
+ * Measures downtime and lost writes when the shop loses two of its three hosts, including the MASTER. Each metric has
+ * two rows, which compare the same Holdfast run with plain keepalived and with keepalived plus the recovery script.
  */
 record ShopOutage(ShopEvent event) implements Benchmark {
     private static final Duration OUTAGE = Duration.ofMinutes(3);

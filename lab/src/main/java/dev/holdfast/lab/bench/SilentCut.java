@@ -13,9 +13,11 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Take-overs after a silent cut of the MASTER's cable, timed by the kernel's time stamps at the switch's end of the
- * successor's cable: the last advert that went out to the successor, and the first advert and ARP that came from it. A
- * frame that the cut swallowed is in no such record, so it cannot make a take-over look early.
+ * Measures failovers after the MASTER's link is cut silently.
+ *
+ * <p>The times are kernel timestamps from the successor's switch port: the last advertisement that the successor
+ * received, and the first advertisement and ARP packet that it sent. A frame that the cut dropped never reaches that
+ * port, so it cannot make a failover look early.
  */
 final class SilentCut {
     private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -39,19 +41,19 @@ final class SilentCut {
     }
 
     /**
-     * One take-over.
+     * The result of one failover.
      *
-     * @param advertMillis from Master_Down's end to the successor's first advert
-     * @param arpMillis from Master_Down's end to the successor's first announcement of the address
+     * @param advertMillis the time from the expiry of Master_Down_Interval to the successor's first advertisement
+     * @param arpMillis the time from the expiry of Master_Down_Interval to the successor's first gratuitous ARP
      */
     record Trial(double advertMillis, double arpMillis) {
-        /** Whether the successor did not wait as long as it must: it was too busy to hear the MASTER. */
+        /** Returns whether the successor took over too early, because it was too busy to process an advertisement. */
         boolean tooEarly() {
             return advertMillis < 0;
         }
     }
 
-    /** Waits until the MASTER has been the only one to speak for a while. */
+    /** Waits until the MASTER has been the only sender for several advertisements. */
     void awaitQuiet() {
         int from = sniffer.adverts().size();
         Await.until(master + " alone to send adverts", LIMIT, () -> {
@@ -62,7 +64,7 @@ final class SilentCut {
         });
     }
 
-    /** Cuts, waits for the take-over, mends and waits until the MASTER is back. */
+    /** Cuts the link at a random point in the advertisement interval, measures the failover, and restores the link. */
     Trial run() {
         awaitQuiet();
         Pair.sleep(Duration.ofNanos(phases.nextLong(interval.toNanos())));

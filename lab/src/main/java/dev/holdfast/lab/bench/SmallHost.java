@@ -22,12 +22,15 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
-/** What a start and a status cost, on three managers of which only the first runs the proxy. A quarter of a core stands for a busy Raspberry Pi. */
+/**
+ * Measures the cost of restarting the agent and of {@code holdfast status} under CPU limits. There are three managers,
+ * of which only the first runs the proxy. A quarter of a core approximates a busy Raspberry Pi.
+ */
 record SmallHost() implements Benchmark {
-    /** Longer than the delay of every alarm. */
+    /** Longer than the delay of any alert, so that every false alarm has time to fire. */
     private static final Duration WATCH_AFTER_BOOT = Duration.ofSeconds(150);
 
-    /** The processor time that each restarted program gets. */
+    /** The CPU limit for a restarted program. */
     private enum Share {
         ALL("all cores", Runtime.getRuntime().availableProcessors()),
         HALF("half a core", 0.5),
@@ -165,7 +168,7 @@ record SmallHost() implements Benchmark {
             }
             messages.clear();
             bootTogether(agents);
-            // Whichever host takes the address first, it needs to move once at most: to the proxy.
+            // The first election does not count. If another host won it, neither does the one move to the proxy's host.
             long first = agents.stream().skip(1).anyMatch(agent -> failovers(agent) > 0) ? 2 : 1;
             add("boot-moves", (double)
                     (agents.stream().mapToLong(Site::failovers).sum() - first));
@@ -182,7 +185,7 @@ record SmallHost() implements Benchmark {
             if (share == Share.ALL) {
                 add("listen", Usage.of(agent.process().pid()).cpuSeconds());
             }
-            // By the log, because asking the agent would use up its processor time.
+            // Read the log, because querying the agent would use up its limited CPU time.
             Instant met = Stream.of("m2", "m3")
                     .map(peer -> agent.process()
                             .awaitLine("Peers: connected to " + peer, Await.LIMIT)

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * 255 virtual routers on two hosts that are started at the same moment: the lower priority must never become MASTER.
+ * Starts 255 instances on two hosts at the same moment, and checks that the lower-priority host never becomes MASTER.
  *
- * @param intervalMillis the advertisement interval, of version 3
+ * @param intervalMillis the VRRPv3 advertisement interval
  */
 record StartTogether(int intervalMillis) implements Benchmark {
     private static final int INSTANCES = 255;
-    /** Looking at 255 addresses costs; not before they can be there. */
+    /** Listing 255 addresses uses CPU time, so polling only starts once the VIPs can be there. */
     private static final Duration INITIAL_DELAY = Duration.ofSeconds(4);
 
     private static final Duration AFTER_SETTLING = Duration.ofSeconds(5);

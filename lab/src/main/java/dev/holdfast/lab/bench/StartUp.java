@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** From the start of the process to its first advert on the wire, as the owner of the address (priority 255). */
+/** Measures the time from starting the process to its first advertisement, as the address owner (priority 255). */
 record StartUp() implements Benchmark {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final double LIMIT_MILLIS = 1000;
@@ -40,7 +40,7 @@ record StartUp() implements Benchmark {
             Sniffer sniffer = lab.sniff(host);
             for (int i = 0; i < plan.starts(); i++) {
                 int earlier = sniffer.adverts().size();
-                // Both clocks are the machine's. setsid and nsenter are in the time, the same for both programs.
+                // The sniffer uses the same clock. The time includes setsid and nsenter, equally for both contenders.
                 Instant started = Instant.now();
                 Running running = contender.launch(
                         host, RouterConfig.one(3, 100, RouterConfig.OWNER).inCluster());

@@ -6,21 +6,21 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The benches there are. */
+/** The groups of benchmarks that {@code ./dev bench} can run. */
 enum Suite {
-    /** The protocol: who owns the address, how soon, at what cost. */
+    /** VRRP failover: its speed, its stability under load, and its resource usage. */
     VRRP,
-    /** An address that follows a container: by a label, and by a check script. */
+    /** Service VIPs, which follow a container by its label in Holdfast, and by a check script in keepalived. */
     ADDRESS,
-    /** Swarms that lose managers: Holdfast, and a notify script that forces a new cluster when it sees no leader. */
+    /** Quorum recovery, compared with a keepalived notify script that forces a new cluster when it sees no leader. */
     HEAL;
 
-    /** Its word on the command line and in JSON. */
+    /** Returns the suite's name on the command line and in JSON. */
     String key() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** What it measures, in the order of the table. */
+    /** Returns the suite's benchmarks, in the order of the table. */
     List<Benchmark> benchmarks() {
         return switch (this) {
             case VRRP ->
@@ -52,7 +52,7 @@ enum Suite {
         };
     }
 
-    /** The bench with that word. */
+    /** Returns the suite with the given name. */
     static Optional<Suite> of(String key) {
         return Arrays.stream(values()).filter(suite -> suite.key().equals(key)).findFirst();
     }

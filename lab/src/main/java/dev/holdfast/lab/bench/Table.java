@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.OptionalDouble;
 
-/** A report for people: a heading a figure, a line a metric, in columns. */
+/** Formats a {@link Report} as a text table, with a heading for each benchmark and a row for each metric. */
 final class Table {
     private static final List<String> HEAD = List.of("", "holdfast", "keepalived", "ratio", "goal", "");
 
@@ -64,7 +64,7 @@ final class Table {
         return value.isPresent() ? Numbers.text(value.getAsDouble()) : "-";
     }
 
-    /** Rows of one cell are headings over all columns and take no part in the widths. */
+    /** Aligns the columns. A row with a single cell is a heading, and does not affect the column widths. */
     static String columns(List<List<String>> rows) {
         int[] widths = new int[HEAD.size()];
         for (List<String> row : rows) {

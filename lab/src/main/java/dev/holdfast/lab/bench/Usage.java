@@ -7,13 +7,13 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * What a process and all it started have used: keepalived is two processes, Holdfast one.
+ * The resource usage of a process and its descendants. keepalived runs as two processes, and Holdfast as one.
  *
- * @param cpuTicks user and system time together, in hundredths of a second
- * @param residentBytes their resident memory added up
+ * @param cpuTicks the user and system CPU time, in hundredths of a second
+ * @param residentBytes the total resident memory
  */
 record Usage(long cpuTicks, long residentBytes) {
-    /** USER_HZ, in which proc(5) tells times whatever the kernel's own clock is. */
+    /** USER_HZ, the unit of the times in proc(5), which does not depend on the kernel's tick rate. */
     private static final double TICKS_PER_SECOND = 100;
 
     static Usage of(long pid) {
@@ -32,7 +32,7 @@ record Usage(long cpuTicks, long residentBytes) {
         return cpuTicks / TICKS_PER_SECOND;
     }
 
-    /** The CPU time from an earlier look to this one, in percent of one core. */
+    /** Returns the CPU usage since an earlier sample, as a percentage of one core. */
     double percentOfACoreSince(Usage earlier, double seconds) {
         return (cpuTicks - earlier.cpuTicks) / TICKS_PER_SECOND / seconds * 100;
     }
@@ -45,14 +45,14 @@ record Usage(long cpuTicks, long residentBytes) {
         }
     }
 
-    /** Fields 14 and 15 of /proc/PID/stat. */
+    /** Returns the sum of utime and stime, which are fields 14 and 15 of /proc/PID/stat. */
     static long ticks(String stat) {
-        // The second field is the program's name in brackets and may itself hold blanks and brackets.
+        // The second field is the command name in parentheses, which may itself contain spaces and parentheses.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         return Long.parseLong(fields[11]) + Long.parseLong(fields[12]);
     }
 
-    /** VmRSS of /proc/PID/status. */
+    /** Returns VmRSS from /proc/PID/status, in bytes. */
     static long residentBytes(String status) {
         return status.lines()
                 .filter(line -> line.startsWith("VmRSS:"))

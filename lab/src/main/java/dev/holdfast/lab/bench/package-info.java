@@ -1,6 +1,9 @@
 /**
- * Holdfast and keepalived side by side, in the same lab, in turn, in one run. Each figure is a small class; measuring, judging
- * against the goals, and printing are apart.
+ * The benchmarks of {@code ./dev bench}, which measure Holdfast and keepalived in turn under the same conditions.
+ *
+ * <p>Start with {@code Bench}, the entry point, and {@code Suite}, which lists the benchmarks. Each {@code Benchmark}
+ * is a small class that returns a {@code Reading} for each of its metrics. A {@code Goal} decides whether a reading is
+ * good enough, and {@code Table} and {@code Report} format the results.
  */
 @NullMarked
 package dev.holdfast.lab.bench;

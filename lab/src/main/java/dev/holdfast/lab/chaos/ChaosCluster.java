@@ -19,9 +19,10 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The shop as a stack, on three managers and a worker that are set up as the README says. PostgreSQL has a constraint
- * for h1, Redis runs on the worker h4, and a global collector has a volume on each host but h3, which has no data.
- * Instead, h3 runs a standalone container that is attached to the stack's overlay network.
+ * The cluster under test: the {@link Shop}, deployed as a stack on three managers and a worker that are set up as the
+ * README describes. PostgreSQL is pinned to h1, and Redis runs on the worker h4. A global collector service has a
+ * volume on every host except h3. That host has no data, and instead runs a standalone container that is attached to
+ * the stack's overlay network.
  */
 final class ChaosCluster {
 
@@ -87,7 +88,7 @@ final class ChaosCluster {
             networks: { default: { attachable: true } }
             """;
 
-    /** A message and the time of its arrival. */
+    /** A notification and the time at which it arrived. */
     record Delivery(Instant at, AlertReceiver.Message message) {}
 
     /** A fault, a repair or a deploy, and when it began. */
@@ -107,7 +108,7 @@ final class ChaosCluster {
     private boolean redisIsPinned = true;
     private Optional<String> catalogHost = Optional.empty();
 
-    /** Deploys the shop, with Redis tied to its host by the stack file. */
+    /** Deploys the shop, with Redis pinned to its host in the stack file. */
     ChaosCluster(Lab lab, Testbed testbed) {
         this(lab, testbed, /* untidy= */ false);
     }
@@ -151,36 +152,38 @@ final class ChaosCluster {
     }
 
     /**
-     * Starts the standalone container, as its operator must after dockerd has crashed. The new daemon stops the
-     * containers that it finds and records that as a stop by the user, with or without Holdfast. Returns whether
-     * Docker could start it.
+     * Starts the standalone container, as an operator has to after dockerd has crashed. The new daemon stops the
+     * containers that it finds, and records that as a manual stop ({@code HasBeenManuallyStopped} in Moby), with or
+     * without Holdfast. Returns whether Docker could start the container.
      */
     boolean startStandaloneContainerAfterCrash() {
         return client.succeeds(
                 "timeout", "30", "docker", "-H", engine(STANDALONE_HOST).url(), "start", "standalone");
     }
 
-    /** Returns whether the standalone container answers the client, and reaches the catalog over the overlay network. */
+    /**
+     * Returns whether the standalone container answers the client, and reaches the catalog over the overlay network.
+     */
     boolean standaloneContainerWorks() {
         String address = engine(STANDALONE_HOST).host().address();
         return !WebPages.read(client, address, STANDALONE_PORT, WebPages.ASK + Shop.CATALOG)
                 .isEmpty();
     }
 
-    /** Takes the constraint of Redis out of the stack file. */
+    /** Removes the placement constraint of Redis from the stack file, and redeploys. */
     void unpinRedis() {
         client.write("pins.yml", VERSION + "services: { redis: { deploy: { placement: { constraints: [] } } } }");
         redisIsPinned = false;
         redeploy();
     }
 
-    /** Ties the catalog to the host, or lets it run anywhere. The second restarts nothing. */
+    /** Pins the catalog to the host, or unpins it if the host is empty. Unpinning does not restart it. */
     void placeCatalog(Optional<String> host) {
         catalogHost = host;
         redeploy();
     }
 
-    /** Runs {@code holdfast pin --all}, and deploys with the lines that it prints. */
+    /** Runs {@code holdfast pin --all}, and redeploys with the constraints that it prints. */
     void pinAll() {
         String lines = Await.value("holdfast pin to tie Redis to its host", Await.LIMIT, () -> {
             String printed = host("h1").holdfast("pin --all --yes");
@@ -191,7 +194,9 @@ final class ChaosCluster {
         redeploy();
     }
 
-    /** Deploys a new release of the catalog and the stateful services, and returns whether Docker accepted all of it. */
+    /**
+     * Deploys a new release of the catalog and the stateful services, and returns whether Docker accepted all of it.
+     */
     boolean deployNewRelease(Engine manager) {
         release++;
         // Any update may move an unpinned service away from its volume, which Holdfast cannot prevent.
@@ -213,7 +218,7 @@ final class ChaosCluster {
         List<String> command = new ArrayList<>(List.of("env", "IMAGE=" + Dockerd.IMAGE, "RELEASE=r" + release));
         command.add("REDIS_RELEASE=r" + redisRelease);
         command.add("PLACE=" + catalogHost.map(host -> "node.hostname==" + host).orElse("node.platform.os==linux"));
-        // Docker's defaults need IPVS, which the kernel that namespaces share may lack.
+        // Docker's default modes need IPVS. Namespace hosts share this machine's kernel, which may lack it.
         boolean ownKernels = testbed.hasOwnKernels();
         command.add("ENDPOINT_MODE=" + (ownKernels ? "vip" : "dnsrr"));
         command.add("PUBLISH_MODE=" + (ownKernels ? "ingress" : "host"));

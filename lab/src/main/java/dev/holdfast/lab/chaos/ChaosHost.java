@@ -2,7 +2,7 @@ package dev.holdfast.lab.chaos;
 
 import dev.holdfast.lab.Engine;
 
-/** A host of the chaos soak. Except for {@link #perform}, its methods require that it is powered on and not suspended. */
+/** A host in the chaos test. Except for {@link #perform}, its methods require it to be on and not suspended. */
 interface ChaosHost {
 
     Engine engine();

@@ -16,7 +16,10 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import picocli.CommandLine;
 
-/** The entry of {@code ./dev soak chaos}. Exit code 0 when every episode ended well, 1 when not, 2 for wrong usage. */
+/**
+ * Implements {@code ./dev soak chaos}. Exits with 0 if every episode passed, with 1 if any failed, and with 2 on a
+ * usage error.
+ */
 @CommandLine.Command(name = "./dev soak chaos [--engine trixie|sid]", sortOptions = false)
 public final class ChaosSoak implements Callable<Integer> {
 
@@ -68,7 +71,6 @@ public final class ChaosSoak implements Callable<Integer> {
 
     private ChaosSoak() {}
 
-    /** Runs it. */
     public static void main(String[] arguments) {
         System.exit(new CommandLine(new ChaosSoak())
                 .setCaseInsensitiveEnumValuesAllowed(true)
@@ -125,7 +127,10 @@ public final class ChaosSoak implements Callable<Integer> {
                 .toList();
     }
 
-    /** One cluster lives until an episode fails, because Docker's state carries faults from one episode into the next. */
+    /**
+     * Runs episodes on the same cluster until one fails, because some bugs depend on state that earlier faults have
+     * left in Docker.
+     */
     private void runUntilFailure(Lab lab, List<List<Step>> episodes) {
         ChaosCluster cluster = new ChaosCluster(lab, createTestbed(lab), /* untidy= */ !tidy);
         Checker checker = new Checker(cluster);

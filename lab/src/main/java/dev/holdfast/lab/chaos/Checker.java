@@ -23,15 +23,21 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Checks an episode from outside, through a client, Docker and the notifications. It asks no agent, and excuses no harm. */
+/**
+ * Checks the outcome of an episode from the outside, using a client, Docker and the notifications. It never queries an
+ * agent, and any harm to the data fails the episode, whatever caused it.
+ */
 final class Checker {
 
     static final Duration RECOVERY_LIMIT = Duration.ofMinutes(5);
 
-    /** PostgreSQL notices only after a minute that a second server has removed its lock file, and then loses writes. */
+    /**
+     * How long after a store has started its writes are read back. PostgreSQL takes up to a minute to notice that a
+     * second server has removed its lock file, and only then loses writes.
+     */
     private static final Duration READ_BACK_DELAY = Duration.ofSeconds(90);
 
-    /** How long a recovery must last to count. Within this time, Swarm gives up a node that it does not hear. */
+    /** How long the cluster must stay healthy. This is enough for Swarm to mark an unresponsive node Down. */
     private static final Duration STABLE = Duration.ofSeconds(30);
 
     /** How long Holdfast may need to notice a new fault. Until then, it may still resolve an earlier alert. */
@@ -51,10 +57,10 @@ final class Checker {
     /**
      * The outcome of an episode.
      *
-     * @param harm what happened to the data
-     * @param faults what else went wrong
-     * @param recovery from the last step until all was well for good, or until the checker gave up
-     * @param outages how long each store took no orders
+     * @param harm descriptions of lost writes, and of volumes that two containers used at once
+     * @param faults descriptions of everything else that went wrong
+     * @param recovery the time from the last step until the cluster was stably healthy, or until the checker gave up
+     * @param outages how long each store accepted no writes
      */
     record Verdict(List<String> harm, List<String> faults, Duration recovery, Map<Store, Duration> outages) {
 
@@ -116,9 +122,9 @@ final class Checker {
         return new Verdict(findHarm(begun), faults, lastStep.until(lastFaulty), outages);
     }
 
-    /** Waits until exactly the leftovers have open critical alerts, and describes the difference if time runs out. */
+    /** Waits until only the {@link Leftovers} have open critical alerts. On timeout, describes the differences. */
     private List<String> awaitResolutions() {
-        // A fault may have killed a run of the cron job, whose alert only its next run resolves.
+        // A fault may have killed a run of the cron job. Only the job's next run resolves that alert.
         cluster.leftovers.runJob(engines.getFirst());
         Instant start = Instant.now();
         Set<String> due = cluster.leftovers.dueAlerts();
@@ -132,7 +138,7 @@ final class Checker {
         }
     }
 
-    /** Returns whether the problem with the given key is known from outside to have existed at that time. */
+    /** Returns whether the checker's own observations show that the problem still existed at the given time. */
     private boolean persisted(String key, Instant at) {
         if (cluster.leftovers.permanentAlerts().contains(key)) {
             return true;
@@ -165,11 +171,11 @@ final class Checker {
         return Instant.now().isAfter(since.plus(time));
     }
 
-    /** Describes the shared volumes and the lost writes. Writes that can't be read back count as harm too. */
+    /** Describes volumes that two containers used at once, lost writes, and stores that cannot be read back. */
     List<String> findHarm(Instant since) {
         List<String> harm = new ArrayList<>();
         events.forEach(engine -> engine.describeOverlaps(since).forEach(harm::add));
-        // If the VIP's owner cannot reach a store, which is a fault of its own, another host can still show its data.
+        // If the VIP's owner cannot reach a store, which is reported separately, read the data through another host.
         List<String> addresses = Stream.concat(
                         Stream.of(AgentCluster.VIP),
                         engines.stream().map(engine -> engine.host().address()))
@@ -208,7 +214,7 @@ final class Checker {
         return faults;
     }
 
-    /** Asks once for each proxy, because the ingress mesh takes turns between them, and may still list a dead one. */
+    /** Sends one request per proxy, because the ingress mesh balances round-robin, and may still list a dead one. */
     private boolean servesCatalog(Host host) {
         return engines.stream()
                 .noneMatch(_ ->
@@ -228,7 +234,7 @@ final class Checker {
         return failing;
     }
 
-    /** Describes what keeps the Swarm from being whole, and what Holdfast has left on its nodes and services. */
+    /** Describes unhealthy nodes and services, and any labels or constraints that Holdfast has left behind. */
     List<String> findSwarmFaults() {
         List<Engine> managers = cluster.managers();
         List<Engine> leaders = managers.stream().filter(Swarm::leads).toList();
@@ -246,7 +252,7 @@ final class Checker {
             faults.add("the Swarm has %d nodes and %d services".formatted(nodes.size(), services.size()));
         }
         for (JsonNode node : nodes) {
-            // A recovery drains the nodes that are lost, and the retired one never returns to be made active again.
+            // A recovery drains the lost nodes. The retired node never returns, so it stays drained.
             if (node.at("/Description/Hostname").asText().equals(Leftovers.RETIRED_NODE)) {
                 continue;
             }

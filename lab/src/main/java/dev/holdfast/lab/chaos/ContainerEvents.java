@@ -10,10 +10,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Follows the container events of one engine through its restarts, to find two containers on one volume. */
+/** Follows an engine's container events, across restarts, to detect two containers using the same volume at once. */
 final class ContainerEvents {
 
-    /** Each connection replays what the current daemon remembers. A daemon starts without running tasks. */
+    /**
+     * Reconnects after each daemon restart. Every connection replays the events of the current daemon from its start,
+     * when no tasks were running, so the parser resets its state at each "connecting" line.
+     */
     private static final String FOLLOW = """
             while sleep 1; do
               echo connecting
@@ -25,7 +28,7 @@ final class ContainerEvents {
     private final Host host;
     private final LabProcess follower;
 
-    /** A container of the service started while another one ran. */
+    /** A container of a stateful service started while another container of that service was running on the host. */
     record Overlap(String service, Instant at) {}
 
     ContainerEvents(Engine engine) {

@@ -5,9 +5,9 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A recipe that has been carried out.
+ * A recipe that has been run.
  *
  * @param forceDelays for each forced recovery that the recipe waited for, the time from the last fault until it began
- * @param failures the forced recoveries and failovers that never came
+ * @param failures descriptions of the expected forced recoveries and failovers that did not happen
  */
 record Episode(Instant begun, Instant lastStep, List<Duration> forceDelays, List<String> failures) {}

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** Draws the recipe of an episode from a seed. Faults overlap across hosts, and each host has one at a time. */
+/** Generates the recipe of an episode from a seed. Several hosts may have faults at once, but only one each. */
 final class Generator {
 
     private static final List<Verb> LOSSES = List.of(Verb.OFF, Verb.CUT, Verb.UNPLUG, Verb.PAUSE);
@@ -25,9 +25,9 @@ final class Generator {
     }
 
     /**
-     * Returns the same recipe for the same arguments.
+     * Generates a recipe. The same arguments always produce the same recipe.
      *
-     * @param withMesh whether the hosts have an ingress mesh, whose faults may then follow the others
+     * @param withMesh whether the hosts have an ingress mesh, in which case the recipe may end with a mesh fault
      */
     static List<Step> recipe(long seed, boolean withMesh) {
         Generator generator = new Generator(seed);
@@ -38,7 +38,7 @@ final class Generator {
         return List.copyOf(generator.steps);
     }
 
-    /** The fault comes last, so that a seed draws the same other faults in both modes. */
+    /** Adds a mesh fault. It comes last, so that a seed generates the same other faults with and without a mesh. */
     private void breakMesh() {
         steps.add(new Step(Verb.UNTIL, "healthy"));
         steps.add(new Step(pick(List.of(Verb.BREAK_MESH, Verb.FLUSH_FIREWALL))));

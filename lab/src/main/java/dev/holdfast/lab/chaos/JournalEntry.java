@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * An operation in an agent's journal. The labels are kept as text, so that new actions and reasons need no change here.
+ * An operation in an agent's journal. Labels are kept as strings, so that new actions and reasons need no change here.
  *
  * @param result the label of the result, or {@code running} if the journal has none
  */

@@ -87,7 +87,7 @@ final class Leftovers {
         services.add(JOB);
     }
 
-    /** Runs the cron job once, as swarm-cronjob does, if it exists. A Swarm that has a fault may reject that. */
+    /** Runs the cron job once, if it exists, as swarm-cronjob would. Failures are ignored, as the Swarm may be down. */
     void runJob(Engine manager) {
         if (services.contains(JOB)) {
             boolean _ = docker(manager, "service update --detach --no-resolve-image --force --replicas=1 " + JOB);
@@ -133,7 +133,7 @@ final class Leftovers {
     }
 
     private void deploy(String stack, String file) {
-        // Docker's default endpoint mode needs IPVS, which the kernel that namespaces share may lack.
+        // The default endpoint mode needs IPVS. Namespace hosts share this machine's kernel, which may lack it.
         client.write(stack + ".yml", file.formatted(Dockerd.IMAGE, testbed.hasOwnKernels() ? "vip" : "dnsrr"));
         Await.until(
                 "the stack " + stack + " to be deployed",

@@ -13,13 +13,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Hosts that are virtual machines. One runs the agent as the README's container, and the others install the package. */
+/** A testbed of virtual machines. One runs the agent in the README's container, and the others use the package. */
 final class MachineTestbed implements Testbed {
 
     /** A manager, so that the container also has to carry out forced recoveries. */
     private static final String CONTAINER_HOST = "h2";
 
-    /** A container and {@code init} have different defaults, so a mixed cluster has to name the ID. */
+    /** The container and {@code init} have different default IDs, so a mixed cluster has to set one explicitly. */
     private static final int VIRTUAL_ROUTER_ID = 51;
 
     private static final int PEER_PORT = 9652;
@@ -126,7 +126,7 @@ final class MachineTestbed implements Testbed {
                         .formatted(token, first.host().address()));
             }
         }
-        // A user's installation is on disk long before the first power cut.
+        // Flush the installation to disk, as it would have been long before a real power failure.
         machines.forEach(machine -> machine.run("sync"));
         return machines.stream().<ChaosHost>map(MachineHost::new).toList();
     }

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Hosts that are network namespaces. They start in seconds, but share the kernel and have no systemd. */
+/** A testbed of network namespaces. Its hosts start in seconds, but share one kernel and have no systemd. */
 final class NamespaceTestbed implements Testbed {
 
     /** {@code RestartSec} in holdfast.service. */

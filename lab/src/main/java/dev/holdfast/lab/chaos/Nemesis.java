@@ -19,13 +19,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** Carries out recipes. Unlike the {@link Checker}, it may read the agents' journals, to time its faults. */
+/** Runs the steps of a recipe. Unlike the {@link Checker}, it may read the agents' journals, to time its faults. */
 final class Nemesis {
 
     /** How long to wait for an event that other faults may have ruled out. */
     private static final Duration UNTIL_LIMIT = Duration.ofMinutes(2);
 
-    /** A failover takes seconds. The rest is for a busy machine. */
+    /** A failover only takes a few seconds. The rest is a margin for a busy machine. */
     private static final Duration FAILOVER_LIMIT = Duration.ofSeconds(30);
 
     private final ChaosCluster cluster;
@@ -170,7 +170,7 @@ final class Nemesis {
     }
 
     private void awaitForce(List<String> hosts) {
-        // Only Holdfast has a journal. Another tool just gets the time to act.
+        // Only Holdfast has a journal that shows the forced recovery. For other tools, this just waits for a while.
         boolean expected = cluster.testbed.tool() == FailoverTool.HOLDFAST;
         Duration limit = expected ? Checker.RECOVERY_LIMIT : UNTIL_LIMIT;
         await("force", limit, () -> findBegin("force", hosts).isPresent());

@@ -8,7 +8,7 @@ import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
-/** Checks the notifications that the receiver has got, in the order of their arrival. */
+/** Checks the notifications that the receiver has collected, in order of arrival. */
 record Notifications(List<Delivery> deliveries) {
 
     /**
@@ -36,7 +36,9 @@ record Notifications(List<Delivery> deliveries) {
                 .toList();
     }
 
-    /** Describes the alerts that were resolved after the given time, although their problem persisted at that moment. */
+    /**
+     * Describes the alerts that were resolved after the given time, although their problem persisted at that moment.
+     */
     List<String> findFalseResolutions(Instant since, BiPredicate<String, Instant> persisted) {
         return deliveries.stream()
                 .filter(delivery -> delivery.at().isAfter(since))

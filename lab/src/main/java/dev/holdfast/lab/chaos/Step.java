@@ -7,8 +7,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * One step of a recipe. A recipe is the text that replays an episode, such as
- * {@code cut h1; until down h1; wait 8; mend h1}. What it leaves broken is repaired at its end.
+ * One step of a recipe. A recipe is the text that describes an episode, such as {@code cut h1; until down h1; wait 8;
+ * mend h1}. Any faults that remain at its end are repaired automatically.
  */
 public record Step(Verb verb, List<String> arguments) {
 
@@ -20,9 +20,9 @@ public record Step(Verb verb, List<String> arguments) {
     public enum Verb {
         /** Cuts the power. */
         OFF(HOSTS),
-        /** Shuts down in order. */
+        /** Shuts the host down gracefully. */
         SHUTDOWN(HOSTS),
-        /** Starts the boot, and does not wait for its end. */
+        /** Powers the host on, without waiting for it to boot. */
         ON(HOSTS),
         /** Drops all frames, while the host keeps its carrier. */
         CUT(HOSTS),
@@ -41,21 +41,32 @@ public record Step(Verb verb, List<String> arguments) {
         /** Stops the agent until {@code start-agent}. */
         STOP_AGENT(HOSTS),
         START_AGENT(HOSTS),
-        /** Stops the ingress load balancer from forwarding, on the named host or the VIP's owner. Docker stays healthy. */
+        /**
+         * Disables forwarding in the ingress load balancer, on the given host or the VIP's owner. Docker still appears
+         * healthy.
+         */
         BREAK_MESH(OPTIONAL_HOST),
         FIX_MESH(HOSTS),
-        /** Removes all firewall rules, as a reload does, on the named host or the VIP's owner. Docker restores them when it restarts. */
+        /**
+         * Removes all firewall rules, as a firewall reload does, on the given host or the VIP's owner. Docker restores
+         * its rules when it restarts.
+         */
         FLUSH_FIREWALL(OPTIONAL_HOST),
-        /** Deploys a new release of the catalog and the stateful services, on the named manager or on any with a leader. */
+        /**
+         * Deploys a new release of the catalog and the stateful services, through the given manager or any that has a
+         * leader.
+         */
         DEPLOY(OPTIONAL_HOST),
-        /** Moves the catalog to the host, so that the loss of that host is worth a heal. */
+        /** Moves the catalog to the host, so that losing that host takes a service down and triggers a recovery. */
         CATALOG(HOST),
-        /** Lets seconds pass. */
+        /** Waits for the given number of seconds. */
         WAIT(" \\d{1,3}"),
         /**
-         * Waits until Swarm marks a node down, the Swarm is whole, the checker finds the cluster healthy, a host without
-         * a fault serves the VIP, or an agent begins an action. The episode fails if a failover or a forced recovery does
-         * not come. Any other event is skipped, because other faults may have ruled it out.
+         * Waits for an event: Swarm marks a node Down ({@code down}), all nodes and services have recovered
+         * ({@code whole}), the checker finds no faults at all ({@code healthy}), a host without a fault serves the VIP
+         * ({@code failover}), or an agent begins the named action. The episode fails if a failover or a forced recovery
+         * does not happen. For any other event, the recipe continues after a timeout, because other faults may have
+         * ruled it out.
          */
         UNTIL(" (down" + HOST + "|whole|healthy|failover|(force|pause|drain|restart-docker|activate)" + OPTIONAL_HOST
                 + ")");
@@ -66,7 +77,7 @@ public record Step(Verb verb, List<String> arguments) {
             this.argumentPattern = argumentPattern;
         }
 
-        /** Returns the verb that ends this fault, or empty if nothing has to. */
+        /** Returns the verb that repairs this fault, or empty if no repair is needed. */
         Optional<Verb> repair() {
             return Optional.ofNullable(
                     switch (this) {
@@ -96,9 +107,9 @@ public record Step(Verb verb, List<String> arguments) {
     }
 
     /**
-     * Reads a recipe.
+     * Parses a recipe.
      *
-     * @throws IllegalArgumentException for a malformed step, with the forms that are accepted
+     * @throws IllegalArgumentException if a step is malformed; the message lists the accepted forms
      */
     public static List<Step> parse(String recipe) {
         return Stream.of(recipe.split(";"))

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Collects the results of a soak: how long the recoveries took, and what the agents did. */
+/** Summarizes a run of the chaos test: how long the recoveries took, and what the agents did. */
 final class Summary {
 
     private final List<Checker.Verdict> verdicts = new ArrayList<>();
@@ -45,7 +45,7 @@ final class Summary {
                         .formatted(passed().count(), verdicts.size(), harmful);
     }
 
-    /** Leaves out the recovery and the outages of failed episodes, which only show when the checker gave up. */
+    /** Omits the recovery times and outages of failed episodes, because they only reflect the checker's timeout. */
     private String formatTimes() {
         StringBuilder table = new StringBuilder(formatRow("Time in seconds", "count", "min", "median", "max"));
         table.append(formatTimes("last fault to forced recovery", forceDelays.stream()));

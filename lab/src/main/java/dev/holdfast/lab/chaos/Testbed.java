@@ -5,7 +5,7 @@ import dev.holdfast.lab.Host;
 import dev.holdfast.lab.shop.FailoverTool;
 import java.util.List;
 
-/** Provides the hosts of the chaos soak. A new testbed has a Swarm of {@link ChaosCluster#HOSTS} without services. */
+/** Provides the hosts for the chaos test. A new testbed has an empty Swarm of the {@link ChaosCluster#HOSTS}. */
 interface Testbed {
 
     /** The engines, in the order of {@link ChaosCluster#HOSTS}. */
@@ -15,7 +15,7 @@ interface Testbed {
 
     FailoverTool tool();
 
-    /** Whether the hosts have their own kernel, and thus IPVS and a page cache that a power cut loses. */
+    /** Whether each host has its own kernel, and thus IPVS and a page cache that is lost in a power failure. */
     boolean hasOwnKernels();
 
     /** Sets the failover tool up on every host as a user would, and returns the hosts in the order of the engines. */

@@ -10,8 +10,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The demo's entry: {@code Demo [--keep | --clean]}. Exit code 0 when everything shown came out as it should, 1 when not,
- * 2 for a wrong option.
+ * Implements {@code ./dev demo}. Exits with 0 if every step had the expected outcome, with 1 if one did not, and with 2
+ * on a usage error.
  */
 public final class Demo {
     private static final String PURPOSE = "demo";
@@ -23,7 +23,6 @@ public final class Demo {
 
     private Demo() {}
 
-    /** Runs it. */
     public static void main(String[] arguments) {
         System.exit(run(List.of(arguments)));
     }
@@ -40,7 +39,7 @@ public final class Demo {
             Story story = play(lab);
             if (arguments.contains("--keep")) {
                 story.printAccessInstructions();
-                // Until Ctrl-C or --clean: the lab's shutdown hook removes everything.
+                // Block until Ctrl-C or --clean. The lab's shutdown hook then removes everything.
                 new CountDownLatch(1).await();
             }
             return 0;

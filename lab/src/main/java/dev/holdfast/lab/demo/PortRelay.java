@@ -7,11 +7,11 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 
-/** Relays a free port of this machine's loopback address into the lab, which no route leads to. */
+/** Forwards a free port on this machine's loopback address into the lab, which is otherwise unreachable. */
 final class PortRelay implements AutoCloseable {
     private final ServerSocket server;
 
-    /** Starts listening. Each connection continues from the host to that address and port. */
+    /** Starts listening. Each connection is forwarded to the given address and port, from the host {@code from}. */
     PortRelay(Host from, String ip, int port) {
         try {
             server = new ServerSocket(0, 0, InetAddress.ofLiteral("127.0.0.1"));
@@ -42,7 +42,7 @@ final class PortRelay implements AutoCloseable {
             start(() -> copy(outside, inside));
             copy(inside, outside);
         } catch (IOException | LabException e) {
-            // The browser sees a closed connection, and the page asks again.
+            // The browser sees a closed connection, and the status page retries.
         }
     }
 
@@ -51,7 +51,7 @@ final class PortRelay implements AutoCloseable {
             from.getInputStream().transferTo(to.getOutputStream());
             to.shutdownOutput();
         } catch (IOException e) {
-            // One side has gone.
+            // One side has closed the connection.
         }
     }
 

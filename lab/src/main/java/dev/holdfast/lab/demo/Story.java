@@ -27,11 +27,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
 /**
- * The README's cluster, with its defaults, loses a cable and then two hosts. Each step asks where the address and the
- * services are, because a busy machine can move them. A wrong outcome is a {@link LabException}; times are only shown.
+ * The demo's script, in which the README's cluster, with default settings, loses a cable and then two hosts. Each step
+ * looks up where the VIP and the services are, because they may have moved on a busy machine. An unexpected outcome
+ * throws a {@link LabException}, whereas durations are only displayed.
  */
 final class Story {
-    /** Only ends a demo that is stuck. It is longer than Holdfast's longest own wait, the ten minutes of patience. */
+    /** Only serves to end a demo that is stuck. It exceeds Holdfast's longest wait, the ten-minute {@code patience}. */
     private static final Duration LIMIT = Duration.ofMinutes(15);
 
     private static final int PAGE_PORT = 9651;
@@ -102,7 +103,7 @@ final class Story {
                 "Holdfast to find the volume of redis",
                 LIMIT,
                 () -> problems(manager, "code").contains("service-not-pinned"));
-        // The command fails during an election, and leaves out a service that Swarm is just restarting.
+        // Retry, because the command fails during an election, and skips a service that Swarm is restarting.
         String printed = Await.value("holdfast pin to pin redis to its host", LIMIT, () -> {
             String output = Machines.holdfast(manager.host(), "pin --all --yes");
             return manager.get("/services/redis")
@@ -157,7 +158,10 @@ final class Story {
         timeline.event(owner + " is back. Holdfast delayed the new postgres task until the old one had exited.");
     }
 
-    /** Returns the hosts that are off. One of them had the catalog: Holdfast waits ten minutes if no service is lost. */
+    /**
+     * Powers off two hosts, and returns them. One of them runs the catalog, because Holdfast would wait ten minutes
+     * before a recovery if no service were down.
+     */
     private List<Dockerd> cutPower() {
         timeline.chapter("3. Cut the power to two hosts");
         String catalog = awaitPage("/" + Shop.CATALOG, _ -> true);
@@ -221,7 +225,7 @@ final class Story {
         }
     }
 
-    /** Waits until the Swarm is whole, each host serves the shop, no agent sees an error, and one host has the address. */
+    /** Waits until all managers are back, every host serves the shop, no agent reports an error, and the VIP is up. */
     private void awaitShop() {
         cluster.awaitAllManagers(LIMIT);
         Shop.awaitCatalog(engines, LIMIT);
@@ -234,7 +238,7 @@ final class Story {
         machines.awaitVipOwner();
     }
 
-    /** Waits until the client gets this page through the address from a host that fits, and returns its name. */
+    /** Waits until a host that matches the filter serves this page through the VIP, and returns the host's name. */
     private String awaitPage(String path, Predicate<String> filter) {
         return Await.value("the page http://" + VIP + path, LIMIT, () -> {
             String host = WebPages.read(client, VIP, path);
@@ -258,7 +262,7 @@ final class Story {
         return then.until(Instant.now()).toSeconds() + " s";
     }
 
-    /** Makes the status page reachable from this machine, and prints commands to look around with. */
+    /** Makes the status page reachable from this machine, and prints commands for exploring the cluster. */
     void printAccessInstructions() {
         PortRelay page = new PortRelay(client, VIP, PAGE_PORT);
         cluster.lab().closeWithLab(page);

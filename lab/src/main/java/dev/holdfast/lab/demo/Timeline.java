@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
 
-/** Prints the story, each event with the time since the start. Messages may arrive from other threads. */
+/** Prints the demo's events with the time since its start. Notifications may arrive from other threads. */
 final class Timeline {
     private static final String MARGIN = " ".repeat(7);
 

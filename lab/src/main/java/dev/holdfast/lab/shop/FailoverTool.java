@@ -1,10 +1,10 @@
 package dev.holdfast.lab.shop;
 
-/** What keeps the shop's virtual address. */
+/** The program that manages the shop's VIP. */
 public enum FailoverTool {
-    /** As {@code init} and {@code join} set it up. */
+    /** Holdfast, as {@code init} and {@code join} set it up. */
     HOLDFAST,
-    /** keepalived alone, which never heals. */
+    /** Plain keepalived, which never recovers the Swarm. */
     KEEPALIVED,
     /** keepalived with a notify script that forces a new cluster. */
     SCRIPT

@@ -21,8 +21,9 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * The entry of {@code ./dev bench heal-time}. Two of three managers with 25 services lose power, in turns with Docker's
- * snapshot interval and with a short one. Prints what clients wait, and what a manager writes to its disk.
+ * Implements {@code ./dev bench heal-time}. Two of three managers in a Swarm with 25 services lose power. Runs
+ * alternate between Docker's default Raft snapshot interval and a short one, to compare the outage that clients
+ * experience with the amount that a manager writes to its disk.
  */
 public final class HealTime {
     private static final int RUNS = 5;
@@ -31,12 +32,18 @@ public final class HealTime {
     private static final Duration LIMIT = Duration.ofMinutes(4);
     private static final Duration IDLE = Duration.ofSeconds(10);
 
-    /** The outages of a lost service and of the survivor's, and the bytes that the survivor's Docker has written. */
+    /**
+     * The result of one run.
+     *
+     * @param lostSeconds the outage of the service that ran on a lost host
+     * @param survivorSeconds the outage of the service that ran on the surviving host
+     * @param deployBytes the bytes that the survivor's Docker wrote while the services were deployed
+     * @param idleBytes the bytes that it wrote while it was idle
+     */
     private record Run(long lostSeconds, long survivorSeconds, long deployBytes, long idleBytes) {}
 
     private HealTime() {}
 
-    /** Runs it. */
     public static void main(String[] arguments) throws IOException {
         Map<Integer, List<Run>> runs = new TreeMap<>();
         for (int i = 0; i < RUNS; i++) {
@@ -92,21 +99,21 @@ public final class HealTime {
                 idleBytes);
     }
 
-    /** Starts "kept" on the survivor, "lost" on another host, and the rest where Swarm likes. */
+    /** Starts the service "kept" on the survivor, "lost" on another host, and the rest wherever Swarm places them. */
     private static void deploy(Dockerd manager) {
         Swarm.createWebService(
                 manager,
                 "kept",
                 List.of("--publish=mode=host,target=80,published=80", "--constraint=node.hostname==m1"));
         awaitRunning(manager, 1);
-        // Swarm prefers a node without tasks.
+        // No constraint is needed, because Swarm prefers a node without tasks.
         Swarm.createWebService(manager, "lost", List.of("--publish=mode=host,target=80,published=81"));
         awaitRunning(manager, 2);
         if (!manager.docker("ps", "--quiet", "--filter=name=lost").isBlank()) {
             throw new LabException("the service to lose runs on the survivor");
         }
         for (int i = 2; i < SERVICES; i++) {
-            // A service in a public stack file has about this much of labels, variables and mounts.
+            // Pad the spec to the typical size of a service's labels, variables and mounts in public stack files.
             Swarm.createWebService(manager, "app" + i, List.of("--env=SETTINGS=" + "x".repeat(1000)));
         }
         awaitRunning(manager, SERVICES);

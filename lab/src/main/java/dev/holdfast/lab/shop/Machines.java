@@ -15,21 +15,24 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The hosts of a Swarm as machines: each runs an engine and a {@link FailoverTool}, and has a power switch. */
+/**
+ * Treats the hosts of a Swarm as machines that can be powered off, suspended and booted. Each one runs Docker and a
+ * {@link FailoverTool}.
+ */
 public final class Machines {
     private final SwarmCluster cluster;
     private final FailoverTool tool;
     private final Map<Dockerd, AgentProcess> agents = new HashMap<>();
     private final Map<Dockerd, LabProcess> tools = new ConcurrentHashMap<>();
 
-    /** Starts the tools, and waits until one host has the address. The options are those of {@code holdfast init}. */
+    /** Starts the tool on every host, and waits until one owns the VIP. The options go to {@code holdfast init}. */
     public Machines(SwarmCluster cluster, FailoverTool tool, String... initOptions) {
         this.cluster = cluster;
         this.tool = tool;
         AgentCluster joined = new AgentCluster(initOptions);
         for (Dockerd engine : cluster.engines()) {
             if (tool == FailoverTool.HOLDFAST) {
-                // All times and policies are the defaults.
+                // Use the default timeouts and policies.
                 agents.put(engine, joined.add(engine, ""));
                 tools.put(engine, agent(engine).process());
             } else {
@@ -39,7 +42,7 @@ public final class Machines {
         awaitVipOwner();
     }
 
-    /** Waits until exactly one host has the virtual address, and returns it. */
+    /** Waits until exactly one host owns the VIP, and returns that host. */
     public Host awaitVipOwner() {
         return Await.value("exactly one host to have " + AgentCluster.VIP, Await.LIMIT, () -> {
             List<Host> owners = cluster.lab().ownersOf(AgentCluster.VIP);
@@ -82,7 +85,7 @@ public final class Machines {
         }
     }
 
-    /** What a {@code holdfast} command prints there, whatever its exit code. */
+    /** Runs a {@code holdfast} command on the host, and returns its output regardless of its exit status. */
     public static String holdfast(Host host, String arguments) {
         return host.exec(
                 "sh",
@@ -91,13 +94,13 @@ public final class Machines {
                 AgentProcess.executable().toString());
     }
 
-    /** Stops the tool in order. */
+    /** Stops the tool gracefully. */
     public void stopTool(Dockerd engine) {
         toolOf(engine).signal("TERM");
         toolOf(engine).awaitExit(Await.LIMIT);
     }
 
-    /** Suspends the host like a virtual machine. Its kernel is shared and goes on, so its frames are dropped. */
+    /** Suspends the host like a virtual machine. Its link is cut too, because the shared kernel would still respond. */
     public void suspend(Dockerd engine) {
         engine.host().link().cut();
         toolOf(engine).signalAll("STOP");
@@ -111,7 +114,7 @@ public final class Machines {
         toolOf(engine).signalAll("CONT");
     }
 
-    /** Shuts the host down in the order of systemd. */
+    /** Shuts the host down gracefully. As under systemd, the tool stops before Docker. */
     public void shutDown(Dockerd engine) {
         stopTool(engine);
         engine.stop();
@@ -120,7 +123,7 @@ public final class Machines {
 
     /** Cuts the power of these hosts at once. */
     public void powerOff(List<Dockerd> engines) {
-        // The cables first: a host without power closes no connection.
+        // Cut the links first, because a host that loses power does not close its connections.
         engines.forEach(engine -> engine.host().link().cut());
         for (Dockerd engine : engines) {
             toolOf(engine).close();

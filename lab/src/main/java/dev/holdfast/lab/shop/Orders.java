@@ -17,11 +17,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
-/** Clients that write five orders a second each to one store, through the virtual address, and record each acknowledged one. */
+/**
+ * Clients that each write five orders per second to one store through the VIP, and record which writes were
+ * acknowledged.
+ */
 public final class Orders implements AutoCloseable {
     private static final Duration PERIOD = Duration.ofMillis(200);
     private static final Duration RETRY = Duration.ofMillis(500);
-    /** A shorter silence is a busy machine. */
+    /** The shortest gap that counts as an outage. Shorter ones can be caused by a busy machine. */
     private static final Duration OUTAGE = Duration.ofSeconds(2);
 
     private final Store store;
@@ -33,9 +36,9 @@ public final class Orders implements AutoCloseable {
     private record Receipt(long order, Host client, Instant at) {}
 
     /**
-     * What became of the writes.
+     * The result of reading the orders back.
      *
-     * @param lost acknowledged, and not in the store that clients reach now
+     * @param lost how many acknowledged orders are missing from the store that the clients reach now
      */
     public record Count(int acknowledged, int lost) {}
 
@@ -43,7 +46,7 @@ public final class Orders implements AutoCloseable {
     public Orders(Store store, List<Host> clients) {
         this.store = store;
         this.clients = List.copyOf(clients);
-        // A thread lives in the network namespace of the one that started it.
+        // A thread inherits the network namespace of the thread that starts it.
         clients.forEach(client -> client.call(
                 () -> Thread.ofPlatform().daemon().name("lab-orders").start(() -> writeUntilClosed(client))));
     }
@@ -85,12 +88,12 @@ public final class Orders implements AutoCloseable {
                 .toList();
     }
 
-    /** Whether an order was acknowledged in this time. */
+    /** Returns whether any order was acknowledged in this interval. */
     public boolean succeededBetween(Instant from, Instant to) {
         return receipts.stream().map(Receipt::at).anyMatch(at -> at.isAfter(from) && at.isBefore(to));
     }
 
-    /** How long a client could not write, from then until now. */
+    /** Returns how long in total a client has been unable to write since the given time. */
     public Duration outageSince(Host client, Instant since) {
         List<Instant> ackTimes = new ArrayList<>(ackTimes(client, since));
         ackTimes.addFirst(since);
@@ -102,9 +105,9 @@ public final class Orders implements AutoCloseable {
     }
 
     /**
-     * Reads all orders back.
+     * Reads all orders back through the VIP, and compares them with the acknowledged writes.
      *
-     * @throws LabException if the store does not answer in time
+     * @throws LabException if the store does not respond in time
      */
     public Count count(Duration limit) {
         return count(limit, List.of(AgentCluster.VIP));
@@ -125,7 +128,7 @@ public final class Orders implements AutoCloseable {
                         .orElse(null));
     }
 
-    /** One try of the same; empty if the store does not answer. */
+    /** Like {@link #count(Duration)}, but tries only once, and returns empty if the store does not respond. */
     Optional<Count> count() {
         return countAt(AgentCluster.VIP);
     }

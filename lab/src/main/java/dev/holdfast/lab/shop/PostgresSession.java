@@ -10,10 +10,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Simple queries of PostgreSQL's protocol 3.0, for a server that asks for no password. */
+/** A minimal PostgreSQL client, which uses the simple query flow of protocol 3.0 without authentication. */
 final class PostgresSession implements Store.Session {
     private static final int PROTOCOL = 3 << 16;
-    /** The number of columns and the length of the first one. */
+    /** The header of a DataRow message, which consists of the column count and the length of the first column. */
     private static final int ROW_HEADER_BYTES = Short.BYTES + Integer.BYTES;
 
     private final DataInputStream in;
@@ -46,7 +46,7 @@ final class PostgresSession implements Store.Session {
         return readResponse();
     }
 
-    /** Reads until the server is ready again, which is after the commit. */
+    /** Reads the rows until ReadyForQuery, which the server only sends after it has committed. */
     private Set<Long> readResponse() throws IOException {
         out.flush();
         Set<Long> rows = new HashSet<>();

@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Two inline commands of Redis. Unlike a driver, it never repeats a write or reconnects unseen. */
+/** A minimal Redis client that uses inline commands. Unlike a real driver, it never retries or reconnects silently. */
 final class RedisSession implements Store.Session {
     private final BufferedReader in;
     private final OutputStream out;

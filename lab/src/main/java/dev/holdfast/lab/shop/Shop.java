@@ -22,17 +22,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The shop's services: {@code web} (nginx on each host, in front of all others), {@code catalog} (no data), {@code postgres} (tied to
- * its host) and {@code redis} (a named volume and no constraint, as in most stack files).
+ * A sample application with four services. {@code web} is an nginx proxy on every host, in front of the others.
+ * {@code catalog} is stateless, and {@code postgres} is pinned to its host. {@code redis} has a named volume but no
+ * placement constraint, as in most stack files.
  *
- * <p>The programs are Debian's, mounted read-only: an image of them would cost each engine more than the whole trial. A lab host
- * keeps its page cache when it loses power, so the stores only sync in virtual machines.
+ * <p>The programs come from Debian's packages and are mounted read-only, because importing them as an image into each
+ * engine would take longer than the test itself. The stores only sync to disk in virtual machines, because a namespace
+ * host keeps its page cache when it loses power.
  */
 public final class Shop {
-    /** The overlay network, which the caller makes. */
+    /** The name of the overlay network, which the caller must create. */
     public static final String NETWORK = "backend";
 
-    /** The service without data. Its page, at this path of {@code web}, is the name of its host. */
+    /** The stateless service. {@code web} serves it at the path of the same name, and it returns its host's name. */
     public static final String CATALOG = "catalog";
 
     private static final Path PACKAGES =
@@ -49,7 +51,7 @@ public final class Shop {
         mkdir -p /var/lib/nginx
         exec /shop/usr/sbin/nginx -e stderr -c /nginx.conf
         """;
-    // With a variable, nginx looks the name up again and again.
+    // The upstream is a variable, because nginx would otherwise resolve its name only once, at startup.
     private static final String WEB = """
         http {
           access_log off; resolver 127.0.0.11 valid=1s ipv6=off; resolver_timeout 1s; proxy_connect_timeout 1s;
@@ -64,7 +66,8 @@ public final class Shop {
           server { listen 5432; set $to postgres:5432; proxy_pass $to; }
         }""";
     private static final String PAGE = "http { access_log off; server { return 200 $hostname; } }";
-    // The store inherits the lock and holds it as long as it lives, so no overlap is too short to be seen.
+    // Records each start in the volume, and detects a second writer. The store inherits the lock and holds it until it
+    // exits, so even the briefest overlap is detected.
     private static final String MARK_VOLUME = """
         /usr/bin/date +%s%3N >>/data/starts
         exec 9>>/data/lock
@@ -73,7 +76,7 @@ public final class Shop {
 
     private Shop() {}
 
-    /** Where the services run at first. */
+    /** The hosts on which the services initially run. */
     public record Layout(Dockerd catalog, Dockerd redis, Dockerd postgres) {
         Dockerd home(Store store) {
             return store == Store.REDIS ? redis : postgres;
@@ -81,9 +84,9 @@ public final class Shop {
     }
 
     /**
-     * Makes the services, and waits until each host serves the catalog.
+     * Creates the services, and waits until every host serves the catalog.
      *
-     * @param engines all of the Swarm; the first is a manager
+     * @param engines all engines of the Swarm, starting with a manager
      */
     public static void open(List<Dockerd> engines, Layout layout) {
         if (!Files.isDirectory(PACKAGES)) {
@@ -137,7 +140,7 @@ public final class Shop {
         return "--publish=mode=host,published=%1$d,target=%1$d".formatted(port);
     }
 
-    /** Pauses the other nodes meanwhile, which leaves no trace in the service. */
+    /** Places a service on a host without a constraint, by pausing the other nodes until it has been scheduled. */
     private static void createOn(Dockerd home, List<Dockerd> engines, String name, String script, String... options) {
         Dockerd manager = engines.getFirst();
         List<String> others = engines.stream()
@@ -168,7 +171,7 @@ public final class Shop {
         Swarm.createService(manager, name, all, "sh", "-ec", LIBRARY_PATH + script);
     }
 
-    /** The read-only mounts that bring the programs into a container: the source for each target. */
+    /** Returns the read-only mounts that provide the programs in a container, as a map from target to source. */
     private static Map<String, String> programMounts(Function<Path, String> pathOnHost) {
         Map<String, String> mounts = new TreeMap<>(Map.of("/shop", pathOnHost.apply(PACKAGES)));
         Stream.of("/usr", "/lib", "/lib64", "/etc/passwd", "/etc/group")
@@ -178,9 +181,9 @@ public final class Shop {
     }
 
     /**
-     * The same as entries for {@code volumes} in a stack file.
+     * Returns the mounts for the programs as entries for {@code volumes} in a stack file.
      *
-     * @param pathOnHost returns the path under which the engines find a file of this machine
+     * @param pathOnHost returns the path at which the engines see a file of this machine
      */
     public static String stackMounts(Function<Path, String> pathOnHost) {
         return programMounts(pathOnHost).entrySet().stream()
@@ -205,7 +208,7 @@ public final class Shop {
                 LIBRARY_PATH + postgres(sync));
     }
 
-    /** When the store was started on this host, by the marks in its volume. */
+    /** Returns the times at which the store was started on this host, as recorded in its volume. */
     public static List<Instant> starts(Store store, Engine engine) {
         return engine.readVolume(store.service(), "starts")
                 .lines()

@@ -2,14 +2,14 @@ package dev.holdfast.lab.shop;
 
 import java.util.Locale;
 
-/** What happens to the shop. The catalog runs on a host that is lost, so a heal is worth it. */
+/** A failure that the shop suffers. The catalog always runs on a lost host, so that Holdfast has reason to recover. */
 public enum ShopEvent {
-    /** Two of three managers lose power. One has the data of Redis. */
+    /** Two of three managers lose power, including the one with the Redis volume. */
     TWO_OFF,
-    /** One manager and the gateway are parted from the majority. That has Redis. */
+    /** A network partition separates one manager and the gateway from the other two managers, which run Redis. */
     PARTITION;
 
-    /** Its name on the command line. */
+    /** Returns the event's name on the command line. */
     public String key() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

@@ -6,20 +6,20 @@ import java.util.Objects;
 import java.util.function.ToIntFunction;
 
 /**
- * What came of one trial. The times are those of the client beside the gateway.
+ * The result of a {@link ShopScenario}. Outages are measured by the client on the gateway's side of the network.
  *
- * @param catalogOutage all gaps together
- * @param storeOutages how long each store took no orders
- * @param stores lacks a store that did not answer in the end
+ * @param catalogOutage how long the catalog was unavailable in total
+ * @param storeOutages how long each store accepted no writes
+ * @param stores the acknowledged and lost writes of each store. A store is missing if it could not be read back
  */
 public record ShopResult(Duration catalogOutage, Map<Store, Duration> storeOutages, Map<Store, Orders.Count> stores) {
 
-    /** How long that store took no orders. */
+    /** Returns how long the store accepted no writes. */
     public Duration outage(Store store) {
         return Objects.requireNonNull(storeOutages.get(store));
     }
 
-    /** A figure of all stores together. */
+    /** Returns the sum of one of the counts over all stores. */
     public int sum(ToIntFunction<Orders.Count> field) {
         return stores.values().stream().mapToInt(field).sum();
     }

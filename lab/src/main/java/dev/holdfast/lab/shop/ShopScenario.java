@@ -16,17 +16,17 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * One event for the benches, in a shop on three managers with a client on each side. The first MASTER is among the lost
- * hosts, because keepalived's script runs only on a host that becomes MASTER.
+ * Runs one {@link ShopEvent} for the benchmarks, on three managers with a client on each side of the partition. The
+ * initial MASTER is one of the lost hosts, because keepalived only runs its script on a host that becomes MASTER.
  */
 public final class ShopScenario {
 
     private static final Duration READ_BACK_LIMIT = Duration.ofSeconds(45);
 
-    /** Twice what a heal takes, and less than the default boot-grace and patience. */
+    /** Twice as long as a recovery takes, but shorter than the default {@code boot-grace} and {@code patience}. */
     private static final Duration LIMIT = Duration.ofMinutes(4);
 
-    /** Three times Swarm's restart delay: a task that is going to move has moved by then. */
+    /** Three times Swarm's restart delay, so that any task that is going to be rescheduled has moved by then. */
     private static final Duration SETTLE = Duration.ofSeconds(15);
 
     private final SwarmCluster cluster;
@@ -58,9 +58,9 @@ public final class ShopScenario {
     }
 
     /**
-     * Runs it.
+     * Sets up the shop, triggers the event, and measures its effects.
      *
-     * @param outage how long the hosts stay away
+     * @param outage how long the hosts stay unreachable
      * @throws LabException if the shop cannot be set up
      */
     public static ShopResult run(Lab lab, ShopEvent event, FailoverTool tool, Duration outage) {
@@ -93,14 +93,14 @@ public final class ShopScenario {
         return new ShopResult(catalogOutage, storeOutages, counts);
     }
 
-    /** The losses that clients see before the hosts return stand if the store never answers again. */
+    /** Waits for the outage to end, and then counts the lost writes, in case a store never responds again afterward. */
     private void sitOutOutage(Duration outage) {
         sleep(outage);
         orders.forEach((store, written) ->
                 written.count().filter(count -> count.lost() > 0).ifPresent(count -> counts.put(store, count)));
     }
 
-    /** Goes on after a failure, which shows in the figures. */
+    /** Logs a failure and continues, because the failure is reflected in the results. */
     private static void attempt(Runnable step) {
         try {
             step.run();

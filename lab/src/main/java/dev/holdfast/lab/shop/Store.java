@@ -7,7 +7,7 @@ import java.net.Socket;
 import java.util.Locale;
 import java.util.Set;
 
-/** A service of the shop that keeps orders, in a volume of its own name. */
+/** A database of the shop. It keeps orders in a volume that has the same name as its service. */
 public enum Store {
     REDIS(6379) {
         @Override
@@ -33,7 +33,7 @@ public enum Store {
 
     /** A client's connection. */
     interface Session {
-        /** Returns only if the store has acknowledged the order. */
+        /** Writes an order, and returns only once the store has acknowledged it. */
         void write(long order) throws IOException;
 
         Set<Long> orders() throws IOException;
@@ -48,7 +48,7 @@ public enum Store {
         return open(socket);
     }
 
-    /** The name of its service and of its volume. */
+    /** Returns the name of the store's service and volume. */
     public String service() {
         return name().toLowerCase(Locale.ROOT);
     }
