@@ -120,7 +120,7 @@ public final class AgentProcess implements AutoCloseable {
                 .normalize();
         Path executable = home.resolve("bin/holdfast");
         if (!Files.isExecutable(executable)) {
-            throw new LabException(executable + " is missing: ./dev build makes it");
+            throw new LabException(executable + " is missing; run ./dev build");
         }
         return executable;
     }
@@ -134,7 +134,7 @@ public final class AgentProcess implements AutoCloseable {
     public void awaitUp() {
         Await.until("the agent of " + host + " to be up", Await.LIMIT, () -> {
             if (!process.isAlive()) {
-                throw new LabException("the agent of " + host + " ended: " + process.log());
+                throw new LabException("the agent of " + host + " exited: " + process.log());
             }
             return get("/healthz").status() != 0;
         });
@@ -260,7 +260,7 @@ public final class AgentProcess implements AutoCloseable {
         try {
             return JSON.readTree(body);
         } catch (JsonProcessingException e) {
-            throw new LabException("the status of " + host + " is not JSON: " + body, e);
+            throw new LabException("the status of " + host + " is not valid JSON: " + body, e);
         }
     }
 
@@ -334,7 +334,7 @@ public final class AgentProcess implements AutoCloseable {
     /** Waits until the agent has blocked an action for the given reason, such as {@code witness-unreachable}. */
     public void awaitRefusal(String reason, Duration limit) {
         Await.until(
-                "the agent of " + host + " to refuse to heal: " + reason,
+                "the agent of " + host + " to block an action: " + reason,
                 limit,
                 () -> metric("holdfast_swarm_actions_blocked_total", "reason", reason) > 0);
     }

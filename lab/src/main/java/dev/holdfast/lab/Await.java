@@ -50,7 +50,7 @@ public final class Await {
             }
             long waited = System.nanoTime() - start;
             if (waited > limit.toNanos()) {
-                throw new LabException("waited " + limit.toMillis() + " ms in vain for " + what);
+                throw new LabException("timed out after " + limit.toMillis() + " ms waiting for " + what);
             }
             if (Thread.currentThread().isInterrupted()) {
                 throw new LabException("interrupted while waiting for " + what);
@@ -74,7 +74,7 @@ public final class Await {
                 return expected.equals(last.get());
             });
         } catch (LabException e) {
-            throw new LabException(e.getMessage() + "; at last it was " + last.get(), e);
+            throw new LabException(e.getMessage() + "; the last value was " + last.get(), e);
         }
     }
 
@@ -88,7 +88,7 @@ public final class Await {
         while (System.nanoTime() - deadline < 0) {
             long pollStart = System.nanoTime();
             if (!condition.getAsBoolean()) {
-                throw new LabException("no longer true: " + what);
+                throw new LabException("the condition stopped holding: " + what);
             }
             // Poll more often than until() does, because a brief violation between two polls would be missed.
             LockSupport.parkNanos(Math.clamp(3 * (System.nanoTime() - pollStart), SLOW_POLL_NANOS, LONGEST_WATCH_NANOS));

@@ -56,7 +56,7 @@ final class Cgroups {
     /** Retries for a moment, because a killed process stays in its cgroup until the kernel has cleaned it up. */
     private static void removeTree(Path group) {
         try {
-            Await.until("control group " + group + " to be empty", REMOVAL_LIMIT, () -> isRemoved(group));
+            Await.until("cgroup " + group + " to be empty", REMOVAL_LIMIT, () -> isRemoved(group));
         } catch (LabException e) {
             // A leftover cgroup is harmless, so carry on with the rest of the cleanup.
             System.err.println("lab: " + e.getMessage());

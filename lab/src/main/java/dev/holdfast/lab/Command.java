@@ -29,7 +29,7 @@ final class Command {
 
         Output orThrow() {
             if (!ok()) {
-                throw new LabException("\"%s\" ended with %d: %s%s"
+                throw new LabException("\"%s\" exited with status %d: %s%s"
                         .formatted(
                                 String.join(" ", command),
                                 exit,
@@ -70,7 +70,7 @@ final class Command {
             if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
                 process.destroyForcibly();
                 throw new LabException(
-                        "\"%s\" did not end within %d ms".formatted(String.join(" ", command), limit.toMillis()));
+                        "\"%s\" did not exit within %d ms".formatted(String.join(" ", command), limit.toMillis()));
             }
             return new Output(command, process.exitValue(), out.get(), err.get());
         } catch (IOException | ExecutionException e) {

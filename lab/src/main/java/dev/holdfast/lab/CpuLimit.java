@@ -28,7 +28,7 @@ public final class CpuLimit {
                     group.resolve(VERSION_2 ? "cpu.max" : "cpu.cfs_quota_us"),
                     Long.toString(Math.round(cores * PERIOD_MICROS)));
         } catch (IOException e) {
-            throw new LabException("cannot limit the processor time in " + group + ": " + e, e);
+            throw new LabException("cannot limit the CPU time in " + group + ": " + e, e);
         }
     }
 

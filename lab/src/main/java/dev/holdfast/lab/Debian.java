@@ -52,7 +52,7 @@ final class Debian implements AutoCloseable {
             }
             Files.createDirectories(group);
         } catch (IOException e) {
-            throw new LabException("cannot make the Debian of " + host, e);
+            throw new LabException("cannot create the Debian system of " + host, e);
         }
         String script = """
                 set -e
@@ -93,9 +93,9 @@ final class Debian implements AutoCloseable {
                 "sh",
                 script);
         Debian debian = new Debian(host, process);
-        Await.until("the Debian of " + host + " to be up", BOOT_LIMIT, () -> {
+        Await.until("the Debian system of " + host + " to be up", BOOT_LIMIT, () -> {
             if (!process.isAlive()) {
-                throw new LabException("the Debian of " + host + " ended: " + process.log());
+                throw new LabException("the Debian system of " + host + " exited: " + process.log());
             }
             // Accept "degraded" too, because some units fail without the hardware and privileges of a real machine.
             return debian.run("systemctl", "is-system-running").out().matches("(?s)(running|degraded).*");
@@ -111,7 +111,7 @@ final class Debian implements AutoCloseable {
                     .map(mount -> Path.of(mount[1]))
                     .findFirst()
                     .orElseThrow(
-                            () -> new LabException("systemd needs control groups of version 2, and none are mounted"));
+                            () -> new LabException("systemd needs cgroup v2, which is not mounted"));
         } catch (IOException e) {
             throw new LabException("cannot read /proc/mounts", e);
         }
@@ -170,7 +170,7 @@ final class Debian implements AutoCloseable {
             return Files.readString(Path.of("/proc", pid, "task", pid, "children"))
                     .strip();
         } catch (IOException e) {
-            throw new LabException("the Debian of " + host + " is gone", e);
+            throw new LabException("the Debian system of " + host + " is gone", e);
         }
     }
 

@@ -52,7 +52,7 @@ final class DebianRoot {
             Command.run("chmod", "755", staging.toString()).orThrow();
             return Files.move(staging, root, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw new LabException("cannot make a Debian " + release, e);
+            throw new LabException("cannot bootstrap Debian " + release, e);
         }
     }
 }

@@ -67,7 +67,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
     public static Dockerd launch(Host host, Lab lab) {
         List<String> missing = Preflight.missingForDocker();
         if (!missing.isEmpty()) {
-            throw new LabException("no Docker engine can run here: " + String.join("; ", missing));
+            throw new LabException("Docker cannot run on this machine: " + String.join("; ", missing));
         }
         Dockerd dockerd = new Dockerd(host);
         dockerd.run(lab);
@@ -139,7 +139,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
     public void awaitAnswer() {
         Await.until("the Docker engine of " + host, Await.LIMIT, () -> {
             if (!process().isAlive()) {
-                throw new LabException("the Docker engine of " + host + " ended: "
+                throw new LabException("the Docker engine of " + host + " exited: "
                         + process().lines().reversed().stream()
                                 .limit(3)
                                 .map(LabProcess.Line::text)
@@ -308,7 +308,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
     /** Waits until the current run has received a request to force a new cluster. */
     public void awaitForceCall(Duration limit) {
         AtomicInteger read = new AtomicInteger();
-        Await.until("a force on " + host, limit, () -> {
+        Await.until("a forced recovery on " + host, limit, () -> {
             List<LabProcess.Line> newLines = process().linesFrom(read.get());
             read.addAndGet(newLines.size());
             return newLines.stream().anyMatch(line -> FORCE.matcher(line.text()).find());

@@ -26,7 +26,7 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
         try {
             Files.createDirectories(directory);
         } catch (IOException e) {
-            throw new LabException("cannot make " + directory, e);
+            throw new LabException("cannot create " + directory, e);
         }
     }
 
@@ -76,7 +76,7 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
             Http.Response response = Http.get(socket, path, 3_000);
             return response.status() == 200 ? JSON.readTree(response.body()) : MissingNode.getInstance();
         } catch (JsonProcessingException e) {
-            throw new LabException("not JSON from " + path + " of the engine of " + host, e);
+            throw new LabException("invalid JSON from " + path + " of the engine of " + host, e);
         } catch (IOException e) {
             return MissingNode.getInstance();
         }
@@ -107,7 +107,7 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
                 }
             }
         } catch (IOException e) {
-            throw new LabException("cannot make the test image's root", e);
+            throw new LabException("cannot create the root directory of the test image", e);
         }
         Command.run(
                         "sh",

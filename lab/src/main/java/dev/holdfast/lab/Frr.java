@@ -105,7 +105,7 @@ public final class Frr implements AutoCloseable {
         try {
             Files.createDirectory(directory);
         } catch (IOException e) {
-            throw new LabException("cannot make " + directory, e);
+            throw new LabException("cannot create " + directory, e);
         }
         host.write(run + "/zebra.conf", "log stdout debugging\n");
         host.write(run + "/vrrpd.conf", router.config(host.interfaceName()));
@@ -223,10 +223,10 @@ public final class Frr implements AutoCloseable {
                     "vrrp " + router.id() + " shutdown",
                     "end");
         } catch (IOException e) {
-            throw new LabException("FRR of " + host + " does not answer", e);
+            throw new LabException("FRR of " + host + " does not respond", e);
         }
         Await.until(
-                "the addresses of FRR of " + host + " to be out of use",
+                "the addresses of FRR of " + host + " to be released",
                 Await.LIMIT,
                 () -> router.addresses().stream()
                         .noneMatch(address -> host.holds(address.substring(0, address.indexOf('/')))));

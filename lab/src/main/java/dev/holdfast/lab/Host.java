@@ -125,7 +125,7 @@ public final class Host {
         try {
             return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
         } catch (IOException e) {
-            throw new LabException("cannot make " + file.getFileName() + " of " + name + " " + permissions, e);
+            throw new LabException("cannot set " + file.getFileName() + " of " + name + " to " + permissions, e);
         }
     }
 
@@ -253,7 +253,7 @@ public final class Host {
         try {
             return JSON.readTree(out.isBlank() ? "[]" : out);
         } catch (JsonProcessingException e) {
-            throw new LabException("not JSON from " + command + ": " + out, e);
+            throw new LabException("invalid JSON from " + command + ": " + out, e);
         }
     }
 

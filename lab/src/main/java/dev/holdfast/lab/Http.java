@@ -59,7 +59,7 @@ final class Http {
             Thread.ofVirtual().name("lab-http").start(response);
             return parse(response.get(limitMillis, TimeUnit.MILLISECONDS));
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException("no answer to GET " + path + " within " + limitMillis + " ms", e);
+            throw new IOException("no response to GET " + path + " within " + limitMillis + " ms", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
@@ -75,7 +75,7 @@ final class Http {
         String text = new String(bytes, StandardCharsets.UTF_8);
         int end = text.indexOf("\r\n\r\n");
         if (end < 0 || !text.startsWith("HTTP/1.")) {
-            throw new IOException("not an HTTP answer: " + text);
+            throw new IOException("not an HTTP response: " + text);
         }
         return new Response(Integer.parseInt(text.substring(9, 12)), text.substring(end + 4));
     }

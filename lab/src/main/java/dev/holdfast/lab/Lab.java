@@ -99,7 +99,7 @@ public final class Lab implements AutoCloseable {
             } catch (FileAlreadyExistsException e) {
                 // Another lab has this ID, so try again with a new one.
             } catch (IOException e) {
-                throw new LabException("cannot make the lab's folder below " + base, e);
+                throw new LabException("cannot create the lab's directory in " + base, e);
             }
         }
     }
@@ -188,7 +188,7 @@ public final class Lab implements AutoCloseable {
         try {
             Files.createDirectory(hostDirectory);
         } catch (IOException e) {
-            throw new LabException("there is a host " + name + " already, or its folder cannot be made", e);
+            throw new LabException("host " + name + " already exists, or its directory cannot be created", e);
         }
         Command.run("ip", "netns", "add", namespace).orThrow();
         Command.run("ip", "-n", namespace, "link", "set", "lo", "up").orThrow();
@@ -230,7 +230,7 @@ public final class Lab implements AutoCloseable {
      * @throws LabException on timeout
      */
     public void awaitSoleOwner(Host host, String ip, Duration limit) {
-        Await.untilEqual("the holders of " + ip, limit, () -> ownersOf(ip), List.of(host));
+        Await.untilEqual("the owners of " + ip, limit, () -> ownersOf(ip), List.of(host));
     }
 
     /** Starts capturing the VRRP advertisements and ARP packets that pass through the switch. */
@@ -320,7 +320,7 @@ public final class Lab implements AutoCloseable {
                 continue;
             }
             List<LabProcess.Line> lines = process.lines();
-            dump.append("==== ").append(process.name()).append(process.isAlive() ? " (runs)" : " (ended)");
+            dump.append("==== ").append(process.name()).append(process.isAlive() ? " (running)" : " (exited)");
             dump.append(", the last lines of ").append(lines.size()).append('\n');
             lines.stream()
                     .skip(Math.max(0, lines.size() - 120))
@@ -374,7 +374,7 @@ public final class Lab implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            throw new LabException("cannot look for labs left behind below " + base(), e);
+            throw new LabException("cannot search for abandoned labs in " + base(), e);
         }
     }
 
@@ -389,7 +389,7 @@ public final class Lab implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            throw new LabException("cannot look for labs below " + base(), e);
+            throw new LabException("cannot search for labs in " + base(), e);
         }
         return owners;
     }

@@ -150,14 +150,14 @@ public final class LabProcess implements AutoCloseable {
     public int awaitExit(Duration limit) {
         try {
             if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new LabException(name + " did not end within " + limit.toMillis() + " ms");
+                throw new LabException(name + " did not exit within " + limit.toMillis() + " ms");
             }
             // Let the reader catch up, because callers often check the last lines next.
             reader.join(TimeUnit.SECONDS.toMillis(2));
             return process.exitValue();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new LabException("interrupted while waiting for " + name + " to end", e);
+            throw new LabException("interrupted while waiting for " + name + " to exit", e);
         }
     }
 

@@ -32,9 +32,9 @@ public final class Preflight {
     public static List<String> missing() {
         List<String> missing = new ArrayList<>();
         if (!"root".equals(System.getProperty("user.name"))) {
-            missing.add("the lab makes network namespaces and must run as root (try: sudo ./dev test)");
+            missing.add("the lab creates network namespaces and must run as root (try: sudo ./dev test)");
         } else if (!Command.run("unshare", "-n", "true").ok()) {
-            missing.add("root may not make network namespaces here: a container needs --privileged");
+            missing.add("cannot create network namespaces; in a container, use --privileged");
         }
         missing.addAll(missingTools(TOOLS));
         return missing;
@@ -45,7 +45,7 @@ public final class Preflight {
         List<String> missing = missingTools(DOCKER_TOOLS);
         Dockerd.PROGRAM
                 .filter(path -> !Files.isRegularFile(path) || !Files.isExecutable(path))
-                .ifPresent(path -> missing.add("DOCKERD names " + path + ", which is no program"));
+                .ifPresent(path -> missing.add("DOCKERD is set to " + path + ", which is not executable"));
         return missing;
     }
 

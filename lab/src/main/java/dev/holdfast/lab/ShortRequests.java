@@ -65,7 +65,7 @@ public final class ShortRequests implements AutoCloseable {
 
     private void awaitResponses() {
         long enough = served.get() + 2 * LIMIT.dividedBy(PERIOD);
-        Await.until("answers for the client", Duration.ofMinutes(1), () -> served.get() >= enough);
+        Await.until("the client to be served", Duration.ofMinutes(1), () -> served.get() >= enough);
     }
 
     /** {@return the body of the most recent response} */

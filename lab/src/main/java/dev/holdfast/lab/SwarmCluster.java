@@ -120,7 +120,7 @@ public final class SwarmCluster {
      */
     public static Dockerd awaitLeader(List<Dockerd> candidates, Duration limit) {
         return Await.value(
-                "one of " + hosts(candidates) + " to lead",
+                "one of " + hosts(candidates) + " to be the leader",
                 limit,
                 () -> candidates.stream().filter(Swarm::leads).findFirst().orElse(null));
     }
@@ -176,7 +176,7 @@ public final class SwarmCluster {
                                     : ", "
                                             + nodes.stream()
                                                     .filter(Swarm.Node::reachableManager)
-                                                    .map(node -> node.address() + (node.leader() ? " leads" : ""))
+                                                    .map(node -> node.address() + (node.leader() ? " (leader)" : ""))
                                                     .toList()));
         }
         return String.join("; ", views);

@@ -132,7 +132,7 @@ public final class VipWatch implements AutoCloseable {
      */
     public Instant awaitTakenBy(Host host, Instant atOrAfter, Duration limit) {
         return Await.value(
-                host + " to take " + ip, limit, () -> takenBy(host, atOrAfter).orElse(null));
+                host + " to acquire " + ip, limit, () -> takenBy(host, atOrAfter).orElse(null));
     }
 
     /** Returns the longest period since the given time during which two hosts owned the VIP simultaneously. */

@@ -155,6 +155,6 @@ class LabTest {
     void namesAwaitedConditionOnTimeout() {
         assertThatThrownBy(() -> Await.until("the end of time", Duration.ofMillis(20), () -> false))
                 .isInstanceOf(LabException.class)
-                .hasMessageContaining("waited 20 ms in vain for the end of time");
+                .hasMessageContaining("timed out after 20 ms waiting for the end of time");
     }
 }

@@ -38,9 +38,9 @@ record AddressEvents() implements Benchmark {
         return List.of(
                 new Metric("recreated", "both containers recreated: longest wait", "ms", noWorse),
                 new Metric("check-broken", "health check broken everywhere: longest wait", "s", noWorse),
-                new Metric("dead-port", "dead port beside an exporter: served again, p50", "ms", noWorse),
-                new Metric("freeze", "freezes of 1.5 s: moves", "", noWorse),
-                new Metric("cable", "a cable returns: moves", "", noWorse));
+                new Metric("dead-port", "closed port while an exporter runs: downtime, p50", "ms", noWorse),
+                new Metric("freeze", "freezes of 1.5 s: failovers", "", noWorse),
+                new Metric("cable", "cable reconnected: failovers", "", noWorse));
     }
 
     @Override
@@ -169,7 +169,7 @@ record AddressEvents() implements Benchmark {
 
         Dockerd owner() {
             return Await.value(
-                    "a holder",
+                    "a host to own the VIP",
                     LIMIT,
                     () -> engines.stream()
                             .filter(engine -> engine.host().holds(address))

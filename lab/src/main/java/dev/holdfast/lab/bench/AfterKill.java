@@ -25,12 +25,12 @@ record AfterKill() implements Benchmark {
 
     @Override
     public String title() {
-        return "the virtual address after SIGKILL of the MASTER, v2, 1 s adverts";
+        return "the VIP after SIGKILL of the MASTER, v2, 1 s adverts";
     }
 
     @Override
     public List<Metric> metrics() {
-        return List.of(new Metric("gone", "gone from the dead host after, max", "s", new Goal.AtMost(LIMIT_SECONDS)));
+        return List.of(new Metric("gone", "time until the VIP is removed, max", "s", new Goal.AtMost(LIMIT_SECONDS)));
     }
 
     @Override

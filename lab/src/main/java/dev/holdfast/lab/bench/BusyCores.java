@@ -23,8 +23,8 @@ record BusyCores() implements Benchmark {
     @Override
     public List<Metric> metrics() {
         return List.of(
-                new Metric("taken", "wrong take-overs by the backup", "", new Goal.AtMost(0)),
-                new Metric("left", "times the master stood down", "", new Goal.AtMost(0)));
+                new Metric("taken", "spurious failovers to the BACKUP", "", new Goal.AtMost(0)),
+                new Metric("left", "times the MASTER stepped down", "", new Goal.AtMost(0)));
     }
 
     @Override

@@ -28,7 +28,7 @@ record Failover(int intervalMillis, boolean fresh) implements Benchmark {
     @Override
     public String title() {
         return "%s beyond Master_Down, v3, %d ms adverts"
-                .formatted(fresh ? "the first take-over after a start," : "take-over", intervalMillis);
+                .formatted(fresh ? "first failover after a start," : "failover", intervalMillis);
     }
 
     @Override

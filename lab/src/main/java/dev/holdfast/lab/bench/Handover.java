@@ -22,7 +22,7 @@ record Handover() implements Benchmark {
 
     @Override
     public String title() {
-        return "probes lost at 1 kHz when the MASTER is stopped on purpose, v2, 1 s adverts";
+        return "probes lost at 1 kHz when the MASTER is stopped gracefully, v2, 1 s adverts";
     }
 
     @Override
@@ -60,6 +60,6 @@ record Handover() implements Benchmark {
     }
 
     private static void awaitAnswersOf(Host host, Probe probe) {
-        Await.until("answers of " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
+        Await.until("replies from " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
     }
 }

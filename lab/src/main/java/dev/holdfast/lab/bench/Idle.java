@@ -33,22 +33,22 @@ record Idle(int hosts) implements Benchmark {
 
     @Override
     public String title() {
-        return "a quiet Swarm of " + hosts + " hosts, on the MASTER";
+        return "an idle Swarm of " + hosts + " hosts, on the MASTER";
     }
 
     @Override
     public List<Metric> metrics() {
         return List.of(
                 new Metric("requests", "requests to Docker", "/min", new Goal.AtMost(40)),
-                new Metric("cpu", "processor time", "% of a core", new Goal.Under(hosts > 3 ? 3 : 2)),
-                new Metric("cpu-page", "the same with the page open", "% of a core", new Goal.Under(8)),
-                new Metric("memory", "memory afterwards", "MB", new Goal.Under(150)));
+                new Metric("cpu", "CPU time", "% of a core", new Goal.Under(hosts > 3 ? 3 : 2)),
+                new Metric("cpu-page", "CPU time with the status page open", "% of a core", new Goal.Under(8)),
+                new Metric("memory", "memory afterward", "MB", new Goal.Under(150)));
     }
 
     @Override
     public Map<String, Reading> measure(Contender contender, Plan plan) {
         if (contender != Contender.HOLDFAST) {
-            Reading none = Reading.none("it does not watch the Swarm");
+            Reading none = Reading.none("does not monitor the Swarm");
             return Map.of("requests", none, "cpu", none, "cpu-page", none, "memory", none);
         }
         try (Lab lab = Lab.create("bench")) {

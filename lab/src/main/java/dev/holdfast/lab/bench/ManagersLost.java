@@ -44,8 +44,8 @@ record ManagersLost(int managers, int lost) implements Benchmark {
 
     @Override
     public String title() {
-        return "%d of %d managers cut off for at least %d s, with the leader, the MASTER and the service: a quorum %s"
-                .formatted(lost, managers, CUT.toSeconds(), quorumSurvives() ? "lives" : "is lost");
+        return "%d of %d managers disconnected for at least %d s, with the leader, MASTER and service: quorum %s"
+                .formatted(lost, managers, CUT.toSeconds(), quorumSurvives() ? "kept" : "lost");
     }
 
     private boolean quorumSurvives() {
@@ -60,12 +60,12 @@ record ManagersLost(int managers, int lost) implements Benchmark {
     @Override
     public List<Metric> metrics() {
         return List.of(
-                new Metric("wrongful-forces", "wrongful forces", "", new Goal.AtMost(0)),
-                new Metric("forces", "forces", "", new Goal.Informational()),
-                new Metric("leader", "to a working leader", "s", new Goal.Informational()),
-                new Metric("managers", "managers left in the end, least", "", new Goal.AtLeast(managers)),
-                new Metric("leaders", "leaders in the end, most", "", new Goal.AtMost(1)),
-                new Metric("things", "things lost of a service, secret, config, network", "", new Goal.AtMost(0)));
+                new Metric("wrongful-forces", "unnecessary forced recoveries", "", new Goal.AtMost(0)),
+                new Metric("forces", "forced recoveries", "", new Goal.Informational()),
+                new Metric("leader", "time until there is a leader", "s", new Goal.Informational()),
+                new Metric("managers", "managers at the end, min", "", new Goal.AtLeast(managers)),
+                new Metric("leaders", "leaders at the end, max", "", new Goal.AtMost(1)),
+                new Metric("things", "services, secrets, configs and networks lost", "", new Goal.AtMost(0)));
     }
 
     /**
@@ -80,11 +80,11 @@ record ManagersLost(int managers, int lost) implements Benchmark {
     public Map<String, Reading> measure(Contender contender, Plan plan) {
         List<Trial> trials = trials(contender, plan);
         List<Double> leader = trials.stream().map(Trial::leader).toList();
-        String watched = "%d trials at once, read %d s after mending"
+        String watched = "%d concurrent trials, checked %d s after reconnection"
                 .formatted(trials.size(), plan.healWatch().toSeconds());
         Reading time = leader.stream().allMatch(seconds -> seconds.isInfinite())
                 ? Reading.never("not within " + LEADER_LIMIT.toSeconds() + " s")
-                : Reading.of(Percentiles.of(leader, 50), leader).withNote("the median");
+                : Reading.of(Percentiles.of(leader, 50), leader).withNote("median");
         return Map.of(
                 "wrongful-forces",
                         Reading.of(sum(trials.stream().mapToDouble(trial -> Math.max(0, trial.forces() - neededForces()))))

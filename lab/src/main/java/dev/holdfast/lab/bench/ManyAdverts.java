@@ -28,12 +28,12 @@ record ManyAdverts() implements Benchmark {
     @Override
     public List<Metric> metrics() {
         return List.of(
-                new Metric("taken", "wrong take-overs by the backup", "", new Goal.AtMost(0)),
-                new Metric("left", "times the master stood down", "", new Goal.AtMost(0)),
-                new Metric("cpu-master", "CPU of the master", "% of a core", new Goal.RatioToKeepalived(0.5)),
-                new Metric("cpu-backup", "CPU of the backup", "% of a core", new Goal.Informational()),
-                new Metric("cpu-per-frame", "CPU of the master a frame", "us", new Goal.Informational()),
-                new Metric("rate", "frames the master really sent", "/s", new Goal.Informational()));
+                new Metric("taken", "spurious failovers to the BACKUP", "", new Goal.AtMost(0)),
+                new Metric("left", "times the MASTER stepped down", "", new Goal.AtMost(0)),
+                new Metric("cpu-master", "CPU of the MASTER", "% of a core", new Goal.RatioToKeepalived(0.5)),
+                new Metric("cpu-backup", "CPU of the BACKUP", "% of a core", new Goal.Informational()),
+                new Metric("cpu-per-frame", "CPU of the MASTER per frame", "us", new Goal.Informational()),
+                new Metric("rate", "frames sent by the MASTER", "/s", new Goal.Informational()));
     }
 
     @Override
@@ -80,7 +80,7 @@ record ManyAdverts() implements Benchmark {
         try {
             return JSON.readTree(links).path(0).at("/stats64/tx/packets").asLong();
         } catch (JsonProcessingException e) {
-            throw new LabException("not JSON from ip: " + links, e);
+            throw new LabException("invalid JSON from ip: " + links, e);
         }
     }
 }

@@ -17,11 +17,11 @@ import java.util.Optional;
  */
 record Options(Suite suite, boolean quick, Optional<Path> json, List<String> only) {
     static final String USAGE = """
-            usage: ./dev bench vrrp|address|heal [--quick] [--json FILE] [--only FIGURE,...]
-              --quick   fewer and shorter trials: a first impression
-              --json    write everything that was measured to this file as well
-              --only    measure these figures alone: %s
-                        or of heal: %s
+            Usage: ./dev bench vrrp|address|heal [--quick] [--json FILE] [--only BENCHMARK,...]
+              --quick   Run fewer and shorter trials, for a rough estimate
+              --json    Also write all measurements to FILE
+              --only    Run only the named benchmarks. For vrrp: %s
+                        For heal: %s
             """.formatted(keys(Suite.VRRP), keys(Suite.HEAL));
 
     /**
@@ -33,7 +33,7 @@ record Options(Suite suite, boolean quick, Optional<Path> json, List<String> onl
         Deque<String> rest = new ArrayDeque<>(arguments);
         Suite suite = Optional.ofNullable(rest.poll())
                 .flatMap(Suite::of)
-                .orElseThrow(() -> new IllegalArgumentException("the benches are vrrp, address and heal"));
+                .orElseThrow(() -> new IllegalArgumentException("the first argument must be vrrp, address or heal"));
         boolean quick = false;
         Optional<Path> json = Optional.empty();
         List<String> only = List.of();
@@ -43,7 +43,7 @@ record Options(Suite suite, boolean quick, Optional<Path> json, List<String> onl
                 case "--quick" -> quick = true;
                 case "--json" -> json = Optional.of(path(value(option, rest)));
                 case "--only" -> only = benchmarks(suite, value(option, rest));
-                default -> throw new IllegalArgumentException("unknown: " + option);
+                default -> throw new IllegalArgumentException("unknown option: " + option);
             }
         }
         return new Options(suite, quick, json, only);
@@ -52,7 +52,7 @@ record Options(Suite suite, boolean quick, Optional<Path> json, List<String> onl
     private static String value(String option, Deque<String> rest) {
         String value = rest.poll();
         if (value == null) {
-            throw new IllegalArgumentException(option + " wants a value");
+            throw new IllegalArgumentException(option + " requires a value");
         }
         return value;
     }
@@ -61,7 +61,7 @@ record Options(Suite suite, boolean quick, Optional<Path> json, List<String> onl
         try {
             return Path.of(text);
         } catch (InvalidPathException e) {
-            throw new IllegalArgumentException("not a file name: " + text, e);
+            throw new IllegalArgumentException("invalid file name: " + text, e);
         }
     }
 
@@ -73,7 +73,7 @@ record Options(Suite suite, boolean quick, Optional<Path> json, List<String> onl
         List<String> wanted = List.of(text.split(",", -1));
         for (String key : wanted) {
             if (suite.benchmarks().stream().noneMatch(benchmark -> benchmark.key().equals(key))) {
-                throw new IllegalArgumentException("bench " + suite.key() + " has no figure '" + key + "'");
+                throw new IllegalArgumentException("bench " + suite.key() + " has no benchmark '" + key + "'");
             }
         }
         return wanted;

@@ -53,7 +53,7 @@ final class Pair implements AutoCloseable {
     /** Waits until {@code high} owns all VIPs and {@code low} owns none. */
     void awaitSettled() {
         Await.until(
-                "the higher priority alone to hold " + config.instances() + " virtual addresses",
+                "only the higher priority to own " + config.instances() + " VIPs",
                 SETTLE_LIMIT,
                 () -> held(high) == config.instances() && held(low) == 0);
     }
@@ -61,7 +61,7 @@ final class Pair implements AutoCloseable {
     /** Waits until {@code low} can receive advertisements, which is when it has joined the group 224.0.0.18. */
     void awaitListening() {
         Await.until(
-                low + " to join the group of VRRP",
+                low + " to join the VRRP multicast group",
                 SETTLE_LIMIT,
                 () -> low.exec("cat", "/proc/net/igmp").contains("120000E0"));
     }

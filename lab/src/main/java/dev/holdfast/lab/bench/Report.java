@@ -46,7 +46,7 @@ record Report(
         try {
             return JSON.writeValueAsString(root) + "\n";
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException("a tree of plain values is always JSON", e);
+            throw new IllegalStateException("cannot serialize the report", e);
         }
     }
 

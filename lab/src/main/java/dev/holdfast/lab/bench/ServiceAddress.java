@@ -33,12 +33,12 @@ record ServiceAddress() implements Benchmark {
     public List<Metric> metrics() {
         Goal rare = new Goal.AtMost(1);
         return List.of(
-                new Metric("crash-p50", "crash: served again, p50", "ms", new Goal.RatioToKeepalived(0.25)),
-                new Metric("crash-max", "crash: served again, max", "ms", new Goal.AtMost(1000)),
-                new Metric("update", "rolling update: failed of 10,000", "", rare),
-                new Metric("drain", "drain: failed of 10,000", "", rare),
-                new Metric("reboot", "reboot of each host: failed of 10,000", "", rare),
-                new Metric("no-quorum", "crash without a quorum: served again", "ms", new Goal.AtMost(1000)));
+                new Metric("crash-p50", "crash: downtime, p50", "ms", new Goal.RatioToKeepalived(0.25)),
+                new Metric("crash-max", "crash: downtime, max", "ms", new Goal.AtMost(1000)),
+                new Metric("update", "rolling update: failures per 10,000", "", rare),
+                new Metric("drain", "drain: failures per 10,000", "", rare),
+                new Metric("reboot", "reboot of each host: failures per 10,000", "", rare),
+                new Metric("no-quorum", "crash without a quorum: downtime", "ms", new Goal.AtMost(1000)));
     }
 
     @Override

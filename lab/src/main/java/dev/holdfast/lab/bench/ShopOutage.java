@@ -22,7 +22,7 @@ record ShopOutage(ShopEvent event) implements Benchmark {
     private static final Duration OUTAGE = Duration.ofMinutes(3);
 
     private static final List<FailoverTool> BASELINES = List.of(FailoverTool.KEEPALIVED, FailoverTool.SCRIPT);
-    private static final String NO_RESPONSE = "a store did not answer in the end";
+    private static final String NO_RESPONSE = "a store could not be read back";
 
     private record Line(String key, String label, String unit, Goal goal, Function<ShopResult, Reading> reading) {
         Metric against(FailoverTool baseline) {
@@ -39,7 +39,7 @@ record ShopOutage(ShopEvent event) implements Benchmark {
             new Line("lost", "writes lost", "", new Goal.AtMost(0), ShopOutage::lost),
             new Line(
                     "catalog",
-                    "without the catalog",
+                    "catalog outage",
                     "s",
                     new Goal.Informational(),
                     result -> seconds(result.catalogOutage())),
@@ -57,7 +57,7 @@ record ShopOutage(ShopEvent event) implements Benchmark {
     private static Line outageOf(Store store) {
         return new Line(
                 store.service(),
-                "without " + store.service(),
+                store.service() + " outage",
                 "s",
                 new Goal.Informational(),
                 result -> seconds(result.outage(store)));

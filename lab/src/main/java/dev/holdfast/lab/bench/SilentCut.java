@@ -79,7 +79,7 @@ final class SilentCut {
                         .findFirst()
                         .orElse(null));
         Arp announced = Await.value(
-                successor + " to announce the address",
+                successor + " to announce the VIP",
                 LIMIT,
                 () -> sniffer.arpsFrom(arps).stream()
                         .filter(arp -> arp.sourceMac().equals(successorMac)

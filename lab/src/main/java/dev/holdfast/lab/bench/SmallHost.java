@@ -63,19 +63,19 @@ record SmallHost() implements Benchmark {
     public List<Metric> metrics() {
         Goal none = new Goal.Informational();
         List<Metric> metrics = new ArrayList<>(List.of(
-                new Metric("listen", "processor time until the agents' port listens", "s", none),
-                new Metric("status", "processor time of holdfast status", "s", none)));
+                new Metric("listen", "CPU time until the agents' port listens", "s", none),
+                new Metric("status", "CPU time of holdfast status", "s", none)));
         for (Share share : Share.values()) {
-            metrics.add(new Metric(share.key("met"), share.label + ": start to both peers met", "s", none));
+            metrics.add(new Metric(share.key("met"), share.label + ": time to connect to both peers", "s", none));
             metrics.add(new Metric(
                     share.key("wait"),
-                    share.label + ": clients wait",
+                    share.label + ": longest wait",
                     "s",
                     share == Share.HALF ? new Goal.MarginOverKeepalived(1) : none));
         }
-        metrics.add(new Metric("boot-messages", "a quarter core, all boot together: messages", "", new Goal.AtMost(0)));
+        metrics.add(new Metric("boot-messages", "a quarter core, all boot together: notifications", "", new Goal.AtMost(0)));
         metrics.add(
-                new Metric("boot-moves", "a quarter core, all boot together: needless moves", "", new Goal.AtMost(0)));
+                new Metric("boot-moves", "a quarter core, all boot together: extra failovers", "", new Goal.AtMost(0)));
         return metrics;
     }
 
@@ -173,7 +173,7 @@ record SmallHost() implements Benchmark {
             add("boot-moves", (double)
                     (agents.stream().mapToLong(Site::failovers).sum() - first));
             add("boot-messages", messages.size());
-            messages.forEach(title -> System.err.println("bench: message after the boot: " + title));
+            messages.forEach(title -> System.err.println("bench: notification after the boot: " + title));
         }
 
         private void restart(AgentProcess agent, Share share) {
@@ -211,7 +211,7 @@ record SmallHost() implements Benchmark {
             agents.forEach(agent -> agent.process().kill());
             swarm.managers().forEach(Dockerd::stop);
             Await.until(
-                    "the address to expire",
+                    "the VIP to expire",
                     Await.LIMIT,
                     () -> lab.ownersOf(AgentCluster.VIP).isEmpty());
             for (AgentProcess agent : agents) {

@@ -28,7 +28,7 @@ record StartTogether(int intervalMillis) implements Benchmark {
 
     @Override
     public List<Metric> metrics() {
-        return List.of(new Metric("taken", "wrong take-overs", "", new Goal.AtMost(0)));
+        return List.of(new Metric("taken", "spurious failovers", "", new Goal.AtMost(0)));
     }
 
     @Override

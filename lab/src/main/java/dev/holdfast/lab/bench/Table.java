@@ -40,7 +40,7 @@ final class Table {
                 machine.cores(),
                 machine.loadBefore(),
                 report.loadAfter(),
-                report.quick() ? " (quick: a first impression)" : ""));
+                report.quick() ? " (quick run)" : ""));
         text.append(columns(rows));
         if (!notes.isEmpty()) {
             text.append('\n');

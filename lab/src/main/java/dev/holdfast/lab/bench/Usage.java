@@ -41,7 +41,7 @@ record Usage(long cpuTicks, long residentBytes) {
         try {
             return Files.readString(Path.of("/proc/" + pid + "/" + file));
         } catch (IOException e) {
-            throw new LabException("process " + pid + " has ended while it was measured", e);
+            throw new LabException("process " + pid + " exited during the measurement", e);
         }
     }
 

@@ -185,7 +185,7 @@ final class ChaosCluster {
 
     /** Runs {@code holdfast pin --all}, and redeploys with the constraints that it prints. */
     void pinAll() {
-        String lines = Await.value("holdfast pin to tie Redis to its host", Await.LIMIT, () -> {
+        String lines = Await.value("holdfast pin to pin Redis to its host", Await.LIMIT, () -> {
             String printed = host("h1").holdfast("pin --all --yes");
             return printed.contains("services:\n") ? printed.substring(printed.indexOf("services:\n")) : null;
         });

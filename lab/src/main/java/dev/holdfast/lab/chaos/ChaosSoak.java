@@ -25,29 +25,29 @@ public final class ChaosSoak implements Callable<Integer> {
 
     private static final Duration HOLD_LIMIT = Duration.ofMinutes(30);
 
-    @CommandLine.Option(names = "--episodes", paramLabel = "N", description = "how many to draw (default 10)")
+    @CommandLine.Option(names = "--episodes", paramLabel = "N", description = "Number of episodes to generate (default: 10)")
     private int count = 10;
 
     @CommandLine.Option(
             names = "--seed",
             paramLabel = "N",
-            description = "of the first episode; the others count up from it")
+            description = "Seed of the first episode; later episodes count up from it (default: random)")
     private long seed = ThreadLocalRandom.current().nextLong(1_000_000_000);
 
     @CommandLine.Parameters(
             paramLabel = "RECIPE",
-            description = "episodes to run instead, such as 'cut h1; until down h1; wait 8'")
+            description = "Run these episodes instead, such as 'cut h1; until down h1; wait 8'")
     private List<String> recipes = new ArrayList<>();
 
     @CommandLine.Option(
             names = "--machines",
-            description = "use virtual machines with systemd, the package and the ingress mesh instead of namespaces")
+            description = "Use virtual machines with systemd, the package and the ingress mesh instead of namespaces")
     private boolean machines;
 
-    @CommandLine.Option(names = "--with", description = "holdfast, or keepalived for a plain Swarm")
+    @CommandLine.Option(names = "--with", description = "Failover tool to test: holdfast, or keepalived for a plain Swarm")
     private FailoverTool tool = FailoverTool.HOLDFAST;
 
-    @CommandLine.Option(names = "--unpinned", description = "skip holdfast pin, so that only a heal protects Redis")
+    @CommandLine.Option(names = "--unpinned", description = "Skip holdfast pin, so that only temporary pins protect Redis")
     private boolean unpinned;
 
     @CommandLine.Option(
@@ -58,13 +58,13 @@ public final class ChaosSoak implements Callable<Integer> {
     @CommandLine.Option(names = "--tidy", description = "Leave out the broken services, cron job and retired node")
     private boolean tidy;
 
-    @CommandLine.Option(names = "--hold", description = "keep the hosts after a failure, to try a remedy")
+    @CommandLine.Option(names = "--hold", description = "Keep the hosts running after a failure, for debugging")
     private boolean hold;
 
-    @CommandLine.Option(names = "--logs", paramLabel = "FOLDER", description = "gets a folder for each cluster")
+    @CommandLine.Option(names = "--logs", paramLabel = "DIR", description = "Save each cluster's logs under DIR")
     private Path logs = Path.of("target/soak/chaos");
 
-    @CommandLine.Option(names = "--help", usageHelp = true, description = "this text")
+    @CommandLine.Option(names = "--help", usageHelp = true, description = "Show this help")
     boolean help;
 
     private final Summary summary = new Summary();
@@ -119,7 +119,7 @@ public final class ChaosSoak implements Callable<Integer> {
 
     private List<List<Step>> generateRecipes() {
         if (count < 1) {
-            throw new IllegalArgumentException("--episodes takes a whole number from 1 on");
+            throw new IllegalArgumentException("--episodes must be a positive integer");
         }
         System.out.printf("Seeds %d to %d%n", seed, seed + count - 1);
         return LongStream.range(seed, seed + count)
@@ -145,7 +145,7 @@ public final class ChaosSoak implements Callable<Integer> {
             cluster.leftovers.addJob();
         }
         System.out.printf(
-                "A new cluster with Docker %s, in %s%n", cluster.engine("h1").version(), lab.directory());
+                "Created a cluster with Docker %s in %s%n", cluster.engine("h1").version(), lab.directory());
         Nemesis nemesis = new Nemesis(cluster, checker);
         StringBuilder replay = new StringBuilder();
         for (int i = 0; i < episodes.size(); i++) {
@@ -156,7 +156,7 @@ public final class ChaosSoak implements Callable<Integer> {
             Checker.Verdict verdict = checker.check(episode, !backToBack || i == episodes.size() - 1);
             summary.add(episode, verdict, cluster.operationsSince(episode.begun(), ChaosCluster.HOSTS));
             System.out.printf(
-                    "%-6s %2d: %s%n           %d s after the last step; out for%s%n",
+                    "%-6s %2d: %s%n           recovered in %d s; outages:%s%n",
                     verdict.violations().isEmpty() ? "ok" : "FAILED",
                     summary.episodes(),
                     Step.format(recipe),
@@ -172,7 +172,7 @@ public final class ChaosSoak implements Callable<Integer> {
                 System.out.println("To replay it, with the same options: ./dev soak chaos" + replay);
                 showFailedCluster(cluster);
                 if (hold) {
-                    System.out.println("Harm after the remedy: " + checker.findHarm(episode.begun()));
+                    System.out.println("Harm to the data after your changes: " + checker.findHarm(episode.begun()));
                 }
                 return;
             }
@@ -185,7 +185,7 @@ public final class ChaosSoak implements Callable<Integer> {
         }
         if (hold) {
             Path marker = cluster.client.write("held", "");
-            System.out.println("To go on: rm " + marker);
+            System.out.println("To continue, run: rm " + marker);
             Await.until("the removal of " + marker, HOLD_LIMIT, () -> !Files.exists(marker));
         }
     }

@@ -179,7 +179,7 @@ final class MachineTestbed implements Testbed {
                 case BREAK_MESH -> engine.run(SET_MESH_FORWARDING + 0);
                 case FIX_MESH -> engine.run(SET_MESH_FORWARDING + 1);
                 case FLUSH_FIREWALL -> engine.run("nft flush ruleset");
-                default -> throw new IllegalArgumentException(verb + " cannot be done to a machine");
+                default -> throw new IllegalArgumentException(verb + " is not supported on a virtual machine");
             }
         }
 

@@ -95,7 +95,7 @@ final class NamespaceTestbed implements Testbed {
                 }
                 case STOP_AGENT -> machines.stopTool(engine);
                 case START_AGENT -> machines.startTool(engine);
-                default -> throw new IllegalArgumentException(verb + " cannot be done to a namespace");
+                default -> throw new IllegalArgumentException(verb + " is not supported on a namespace host");
             }
         }
 

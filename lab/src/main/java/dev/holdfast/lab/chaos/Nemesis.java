@@ -188,7 +188,7 @@ final class Nemesis {
             Await.until(what, limit, condition);
             return true;
         } catch (LabException e) {
-            cluster.note("going on: " + e.getMessage());
+            cluster.note("continuing: " + e.getMessage());
             return false;
         }
     }

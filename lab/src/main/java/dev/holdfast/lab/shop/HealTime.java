@@ -79,7 +79,7 @@ public final class HealTime {
         Host client = lab.host("client");
         Instant powerLost = Instant.now();
         machines.powerOff(cluster.managers().subList(1, 3));
-        Await.until("the force to stop the survivor's service", LIMIT, () -> !answers(client, 80));
+        Await.until("the forced recovery to stop the survivor's service", LIMIT, () -> !answers(client, 80));
         Instant stopped = Instant.now();
         Await.until(
                 "the restart of Docker",
@@ -110,7 +110,7 @@ public final class HealTime {
         Swarm.createWebService(manager, "lost", List.of("--publish=mode=host,target=80,published=81"));
         awaitRunning(manager, 2);
         if (!manager.docker("ps", "--quiet", "--filter=name=lost").isBlank()) {
-            throw new LabException("the service to lose runs on the survivor");
+            throw new LabException("the service 'lost' was placed on the survivor");
         }
         for (int i = 2; i < SERVICES; i++) {
             // Pad the spec to the typical size of a service's labels, variables and mounts in public stack files.

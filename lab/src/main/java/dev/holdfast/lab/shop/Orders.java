@@ -75,7 +75,7 @@ public final class Orders implements AutoCloseable {
     private void awaitWrite(Host client, Duration limit) {
         Instant since = Instant.now();
         Await.until(
-                store.service() + " to take an order of " + client,
+                store.service() + " to accept an order from " + client,
                 limit,
                 () -> !ackTimes(client, since).isEmpty());
     }

@@ -90,7 +90,7 @@ public final class Shop {
      */
     public static void open(List<Dockerd> engines, Layout layout) {
         if (!Files.isDirectory(PACKAGES)) {
-            throw new LabException(PACKAGES + " is missing: ./dev test unpacks it");
+            throw new LabException(PACKAGES + " is missing; run ./dev test to unpack it");
         }
         Dockerd manager = engines.getFirst();
         create(

@@ -33,11 +33,11 @@ class OptionsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "swarm | the benches are vrrp, address and heal",
-                "vrrp --fast | unknown: --fast",
-                "vrrp --json | --json wants a value",
-                "heal --only memory | bench heal has no figure 'memory'",
-                "vrrp --only memory,speed | bench vrrp has no figure 'speed'"
+                "swarm | the first argument must be vrrp, address or heal",
+                "vrrp --fast | unknown option: --fast",
+                "vrrp --json | --json requires a value",
+                "heal --only memory | bench heal has no benchmark 'memory'",
+                "vrrp --only memory,speed | bench vrrp has no benchmark 'speed'"
             })
     void explainsInvalidOptions(String line, String message) {
         assertThatIllegalArgumentException()

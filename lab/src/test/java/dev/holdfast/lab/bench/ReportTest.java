@@ -59,7 +59,7 @@ class ReportTest {
     @Test
     void tableShowsValuesRatioGoalAndVerdict() {
         assertThat(Table.of(REPORT)).isEqualTo("""
-                holdfast 1.0.0 and keepalived 2.2.7, 2026-11-20T23:00:00Z, kernel 6.18.1, 2 cores, load 0.25 before and 1.50 after (quick: a first impression)
+                holdfast 1.0.0 and keepalived 2.2.7, 2026-11-20T23:00:00Z, kernel 6.18.1, 2 cores, load 0.25 before and 1.50 after (quick run)
 
                                     holdfast  keepalived  ratio  goal
                 a figure whose title is longer than all its columns, and that must not widen them
