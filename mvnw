@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs Maven on a JDK 25. If Maven is not installed, it downloads a pinned version into ~/.m2/wrapper.
-# MVNW_REPOURL names a Maven repository to download it from, in place of Apache's archive.
+# Set MVNW_REPOURL to download it from a Maven repository instead of Apache's archive.
 set -eu
 version=3.9.16
 sha256=80ffca22aed9e8b9713a232f3394fd81d7f20322df75efdb2b047dbd3e3a23bb

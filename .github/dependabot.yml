@@ -7,7 +7,7 @@ updates:
     groups:
       minor-updates:
         update-types: [minor, patch]
-    # pom.xml says why these are held back.
+    # See pom.xml for why these versions are excluded.
     ignore:
       - dependency-name: org.apache.httpcomponents.client5:httpclient5
         versions: ["[5.7,)"]

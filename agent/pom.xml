@@ -12,7 +12,7 @@
   <name>Holdfast: the agent</name>
 
   <properties>
-    <!-- Nothing else runs beside this module, and half of its tests wait. -->
+    <!-- No other module builds at the same time, and half of these tests spend their time waiting. -->
     <holdfast.tests.jvms>3</holdfast.tests.jvms>
   </properties>
 
@@ -69,7 +69,7 @@
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-registry-prometheus</artifactId>
       <exclusions>
-        <!-- 2 MB for the protobuf format. The agent serves text. -->
+        <!-- Saves 2 MB. This provides the protobuf format, but the agent only serves the text format. -->
         <exclusion>
           <groupId>io.prometheus</groupId>
           <artifactId>prometheus-metrics-exposition-formats</artifactId>
@@ -140,7 +140,7 @@
       <plugin>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
-          <!-- Jars of other versions, from an earlier build, must not get into the image. -->
+          <!-- Remove JARs from earlier builds, so that outdated versions cannot end up in the image. -->
           <execution>
             <id>stale-jars</id>
             <phase>prepare-package</phase>
@@ -188,7 +188,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Its validator warns about keywords in CycloneDX's own schema. .mvn/jvm.config turns that off. -->
+      <!-- This plugin warns about keywords in CycloneDX's own schema, which .mvn/jvm.config silences. -->
       <plugin>
         <groupId>org.cyclonedx</groupId>
         <artifactId>cyclonedx-maven-plugin</artifactId>
@@ -229,7 +229,7 @@
                 <JAVA_HOME>${java.home}</JAVA_HOME>
                 <OUTPUT_TIMESTAMP>${project.build.outputTimestamp}</OUTPUT_TIMESTAMP>
               </environmentVariables>
-              <!-- A toolchain replaces the JAVA_HOME above. -->
+              <!-- If a toolchain is configured, it overrides the JAVA_HOME above. -->
               <toolchainJavaHomeEnvName>JAVA_HOME</toolchainJavaHomeEnvName>
             </configuration>
           </execution>

@@ -1,9 +1,10 @@
 # shellcheck shell=bash disable=SC2154
-# ./dev soak, which sources this file. Each part notes what it did in the summary, and what failed with how to see it again.
+# Implements ./dev soak, and is sourced by ./dev. Each suite adds its result to the summary, and for a failure, also the
+# command that reproduces it.
 
 soak_logs=$root/target/soak
 swarm_simulations=SwarmSimulationTest
-# Two cores carry four Swarms.
+# Two cores are enough for four Swarms at a time.
 soak_parallelism=-Djunit.jupiter.execution.parallel.config.fixed.parallelism=4
 soak_summary=()
 soak_failures=()
@@ -52,7 +53,8 @@ soak() {
   soak_report
 }
 
-# One module at a time, because soaks measure time. The summary is made from what the tests print.
+# Builds one module at a time, because soak tests measure timing. Test output goes to the log, from which the summary is
+# extracted.
 soak_maven() {
   maven --threads 1 -Dmaven.test.redirectTestOutputToFile=false "$@"
 }
@@ -72,7 +74,7 @@ release_name() {
   printf '%s\n' "$1"
 }
 
-# Prints MODULE CLASS METHOD of every fuzz test.
+# Prints "MODULE CLASS METHOD" for every fuzz test.
 fuzz_targets() {
   local file class
   grep -rl '@FuzzTest' --include='*FuzzTest.java' -- */src/test/java | sort | while read -r file; do
@@ -92,7 +94,7 @@ soak_fuzz() {
   say "dev: fuzzing ${#targets[@]} targets, $seconds s each"
   for target in "${targets[@]}"; do
     read -r module class method <<<"$target"
-    # What fails an input is kept here, where each later test run replays it.
+    # Jazzer saves failing inputs here, and every later test run replays them.
     corpus=$module/src/test/resources/${class//.//}Inputs/$method
     mkdir -p "$corpus"
     log=$soak_logs/${class##*.}.$method.log
@@ -108,13 +110,15 @@ soak_fuzz() {
   done
 }
 
-# The protocol and healing, half of the time each.
+# Spends half of the time on the VRRP simulations, and half on the self-healing simulations.
 soak_simulation() {
   soak_schedules vrrp-core 'SimulationTest,SyncGroupSimulationTest' 100000 $(($1 * 30)) "$2"
   soak_schedules swarm-heal "$swarm_simulations" 2000 $(($1 * 30)) "$2"
 }
 
-# Rounds of schedules, each some minutes long, the seed of one following on that of the last.
+# soak_schedules MODULE TESTS COUNT SECONDS SEED
+# Runs random schedules with consecutive seeds until the time is up. The first round runs COUNT schedules, and later
+# rounds are sized to take up to three minutes.
 soak_schedules() {
   local module=$1 tests=$2 count=$3 end=$((SECONDS + $4)) first=$5 seed=$5 started took left log status bad
   say "dev: simulating $module, starting with seed $seed"
@@ -167,7 +171,7 @@ soak_faults() {
   soak_note 0 "faults: $rounds rounds, each $ran"
 }
 
-# A twelfth of the time for each attack, for they are twelve with the one of all together.
+# Each attack gets a twelfth of the time, because there are twelve, including the one that combines all others.
 soak_attack() {
   local seconds=$(($1 * 5)) log=$soak_logs/attack.log table=$root/lab/target/attack.md status=0 ran
   say "dev: building Holdfast"
@@ -176,8 +180,8 @@ soak_attack() {
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
   mkdir -p lab/target
   printf '| %s | %s | %s | %s | %s | %s | %s |\n| --- | --: | --: | --: | --: | --: | --: |\n' \
-    attack 'longest gap between adverts' memory processors 'slowest `/healthz`' 'lines of log' 'another agent is back after' >"$table"
-  # One after the other, for what is measured is time.
+    attack 'longest gap between advertisements' memory CPU 'slowest `/healthz`' 'log lines' 'time until a peer reconnects' >"$table"
+  # Run the attacks sequentially, because they measure timing.
   soak_maven test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz \
     -Djunit.jupiter.execution.parallel.enabled=false -Dholdfast.attack.seconds=$seconds -Dholdfast.attack.table="$table" >"$log" 2>&1 || status=$?
   ran=$(count_tests)
@@ -187,7 +191,7 @@ soak_attack() {
     "./mvnw -Pe2e test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.attack.seconds=$seconds"
 }
 
-# Goes on where the last part stopped. Trials that failed run again once no other is postponed.
+# Resumes where the previous run stopped. Failed tests are retried once no postponed tests are left.
 soak_swarm() {
   local minutes=$1 engine=$2 engine_root='' log=$soak_logs/swarm.log status=0 table=$root/lab/target/swarm-matrix${2:+-$2}
   local progress=$table.progress result counts=''
@@ -221,7 +225,7 @@ soak_week() {
   soak_note $status "week: $(count_tests)" "$log" "./dev soak week"
 }
 
-# It has options and a summary of its own.
+# The chaos test has its own options and summary.
 soak_chaos() {
   local engine='' engine_root='' machines='' options=()
   while [ $# -gt 0 ]; do
@@ -236,7 +240,7 @@ soak_chaos() {
   unpack_shop
   mkdir -p "$soak_logs"
   if [ -n "$machines" ]; then
-    [ "$native" = amd64 ] || die "--machines needs an x86-64 processor, because user-mode Linux runs on no other"
+    [ "$native" = amd64 ] || die "--machines needs an x86-64 CPU, because user-mode Linux runs on no other"
     [ -z "${DOCKERD:-}" ] || die "--machines runs Debian's Docker package. Unset DOCKERD, and choose a release with --engine"
     tools socat:socat patchelf:patchelf mmdebstrap:mmdebstrap
     mkdir -p "$machines"
@@ -254,7 +258,7 @@ soak_chaos() {
   lab_main -Dholdfast.engine.root="$engine_root" -Dholdfast.machines="$machines" dev.holdfast.lab.chaos.ChaosSoak "${options[@]}"
 }
 
-# machine_kernel DIRECTORY: writes DIRECTORY/linux, and prepares DIRECTORY/kernel first if need be.
+# machine_kernel DIRECTORY: writes DIRECTORY/linux, after preparing DIRECTORY/kernel if it does not exist.
 # The kernel is Debian sid's, because older versions of user-mode Linux lack the seccomp mode that makes it fast enough.
 machine_kernel() {
   local kernel=$1/kernel work=$1/kernel.work log=$soak_logs/kernel.log
@@ -268,7 +272,7 @@ machine_kernel() {
     mv "$work/output" "$kernel"
     rm -rf "$work"
   fi
-  # It may need a newer C library than this machine has.
+  # Use sid's C library, because the kernel binary may need a newer one than this machine has.
   patchelf --set-interpreter "$kernel/lib/ld-linux-x86-64.so.2" --set-rpath "$kernel/lib" --output "$1/linux" "$kernel/linux"
 }
 
@@ -292,31 +296,31 @@ machine_disk() {
   mke2fs -q -t ext4 -E lazy_itable_init=0 -d "$system" "$1/disk" 8G >/dev/null
 }
 
-# Prints the folder of an unpacked Debian release with its Docker engine, and makes it first if need be.
+# Prints the root directory of a Debian release with its Docker Engine, and unpacks it first if necessary.
 engine_root() {
-  local folder=$root/lab/target/engines/$1
-  if [ ! -x "$folder/usr/sbin/dockerd" ]; then
+  local directory=$root/lab/target/engines/$1
+  if [ ! -x "$directory/usr/sbin/dockerd" ]; then
     say "dev: unpacking the Docker engine of $1"
-    unpack_debian "$1" "$folder" docker.io,iptables,ca-certificates || return 1
+    unpack_debian "$1" "$directory" docker.io,iptables,ca-certificates || return 1
   fi
-  printf '%s\n' "$folder"
+  printf '%s\n' "$directory"
 }
 
-# unpack_debian RELEASE FOLDER PACKAGE,... [DEBOOTSTRAP-OPTION...]
+# unpack_debian RELEASE DIRECTORY PACKAGE,... [DEBOOTSTRAP-OPTION...]
 unpack_debian() {
-  local release=$1 folder=$2 packages=$3 mirror
+  local release=$1 directory=$2 packages=$3 mirror
   tools debootstrap:debootstrap
   mirror=$(sed -n -e 's/^deb\( \[[^]]*\]\)\? *\(http[^ ]*debian\)\/* .*/\2/p' -e 's/^URIs: *\(http[^ ]*debian\)\/*.*/\1/p' \
     /etc/apt/sources.list /etc/apt/sources.list.d/* 2>/dev/null | head -n 1)
-  rm -rf "$folder" "$folder.new"
-  mkdir -p "$folder.new"
-  # In a mount namespace of its own: debootstrap may leave file systems mounted behind.
+  rm -rf "$directory" "$directory.new"
+  mkdir -p "$directory.new"
+  # Use a separate mount namespace, because debootstrap may leave file systems mounted.
   if ! unshare --mount debootstrap --variant=minbase --include="$packages" "${@:4}" \
-    "$release" "$folder.new" ${mirror:+"$mirror"} >"$soak_logs/debootstrap.$release.log" 2>&1; then
+    "$release" "$directory.new" ${mirror:+"$mirror"} >"$soak_logs/debootstrap.$release.log" 2>&1; then
     tail -n 3 "$soak_logs/debootstrap.$release.log" >&2
     return 1
   fi
-  mv "$folder.new" "$folder"
+  mv "$directory.new" "$directory"
 }
 
 soak_arm64() {
@@ -327,11 +331,11 @@ soak_arm64() {
   deb=$(XZ_LEVEL=0 pack deb "$soak_logs")
   say "dev: starting an emulated ARM machine; the log is ${log#"$root"/}"
   lab/src/main/machine/arm64-run "$deb" "$root/target/debian/machine-arm64" "$log" | tee "$table" || status=$?
-  grep -q '^Everything held' "$table" || status=1
+  grep -q '^All tests passed' "$table" || status=1
   soak_note $status "arm64: $(tail -n 1 "$table")" "$log" "./dev soak arm64"
 }
 
-# Prints the size of the largest package.
+# Builds a release, signs it with a temporary key, and verifies it. Prints the size of the largest package.
 check_release() {
   local keys version arch file largest
   keys=$(mktemp -d)
@@ -356,7 +360,7 @@ soak_release() {
   tools debootstrap:debootstrap ansible-playbook:ansible-core
   say "dev: building a complete release with a test key"
   (check_release) >"$log" 2>&1 || status=$?
-  soak_note $status "a whole release: $(tail -n 1 "$log")" "$log" "./dev soak release"
+  soak_note $status "complete release: $(tail -n 1 "$log")" "$log" "./dev soak release"
   [ $status -eq 0 ] || return 0
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
   soak_maven test -pl lab -am -Dtest=ReleaseTest,ContainerTest,HandMadeContainerTest,ContainerStoryTest,DebianPackageTest,SwitchFromKeepalivedTest,TutorialTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
@@ -364,7 +368,8 @@ soak_release() {
   soak_note $status "release: $(count_tests)" "$log" "./dev soak release"
 }
 
-# soak_note STATUS WHAT [LOG COMMAND [FILE]]
+# soak_note STATUS DESCRIPTION [LOG COMMAND [FILE]]
+# Records a result for the summary. COMMAND reproduces a failure, and FILE is the input that caused it.
 soak_note() {
   if [ "$1" -eq 0 ]; then
     soak_summary+=("ok      $2")
@@ -374,7 +379,7 @@ soak_note() {
   soak_summary+=("FAILED  $2")
   soak_failures+=("$2
   log:    ${3#"$root"/}
-  input:  ${5:-none of its own}
+  input:  ${5:-none}
   repeat: $4
 $(grep -vE '^INFO|ERROR\] (See|To see|Re-run|For more|Failed to execute|->|\[Help|$)' "$3" \
     | grep -m 12 -E '^(==|Caused by|java\.|dev\.)|AssertionError|seed|ERROR\] ' | cut -c1-200 | sed 's/^/  | /' || true)")

@@ -12,12 +12,12 @@
   <name>Holdfast: the VRRP protocol, pure</name>
 
   <properties>
-    <!-- The simulations run long enough for the optimizing compiler. -->
+    <!-- The simulations run long enough to benefit from the optimizing JIT compiler. -->
     <holdfast.tests.compiler>-XX:+TieredCompilation</holdfast.tests.compiler>
   </properties>
 
   <dependencies>
-    <!-- Reads the recorded cases; the protocol itself needs no JSON. -->
+    <!-- Only used to read the recorded test cases. The protocol itself needs no JSON. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>

@@ -1,4 +1,4 @@
-# Every address comes from the repository that this runs in. See docs/contributing/release.md.
+# All URLs are derived from the repository in which this workflow runs. See docs/contributing/release.md.
 name: Release
 
 on:
@@ -29,7 +29,7 @@ jobs:
       pages: read
     outputs:
       site: ${{ steps.pages.outputs.base_url }}
-    # A release unpacks Debian's packages, which takes Debian's keys and the right to mount.
+    # The build unpacks Debian packages, which requires Debian's archive keys and the privilege to mount.
     container:
       image: debian:bookworm
       options: --privileged
@@ -38,12 +38,12 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      # Temurin also runs with the C library of older distributions.
+      # Use Temurin, because it also runs with the C library of older distributions.
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 25
-          # The packages bring this Java along, and no distribution updates it.
+          # Use the latest release, because the packages bundle this runtime, and no distribution updates it.
           check-latest: true
       - uses: actions/configure-pages@v5
         id: pages
@@ -77,7 +77,7 @@ jobs:
         with:
           persist-credentials: false
       - uses: docker/setup-buildx-action@v3
-      - name: Build the Dockerfile, and push the image for this processor
+      - name: Build and push the image for this architecture
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
@@ -86,7 +86,7 @@ jobs:
           docker buildx build --push --sbom=true --tag "$REGISTRY/${GITHUB_REPOSITORY,,}:$version-${{ matrix.arch }}" \
             --build-arg "VERSION=$version" --build-arg "REVISION=$GITHUB_SHA" --build-arg "SOURCE=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
 
-  # Only this job sees the key. It runs no build, so no plugin or library can read the key.
+  # Only this job has access to the signing key. It runs no build, so no plugin or library can read the key.
   sign:
     needs: [test, build]
     runs-on: ubuntu-24.04
@@ -134,7 +134,7 @@ jobs:
       - uses: actions/download-artifact@v5
         with:
           name: release
-      - name: Join the images of both processors under one tag
+      - name: Create the multi-architecture image
         run: |
           version=${GITHUB_REF_NAME#v} image=$REGISTRY/${GITHUB_REPOSITORY,,}
           docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
@@ -149,5 +149,5 @@ jobs:
         id: site
         with:
           artifact_name: site-${{ github.run_attempt }}
-      - name: Announce it, now that everything is there
+      - name: Create the GitHub release
         run: gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease=${{ contains(github.ref_name, '-rc.') }} --title "Holdfast ${GITHUB_REF_NAME#v}" --notes-file notes.md assets/*

@@ -15,7 +15,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # swarm has the whole matrix, with the trials of data, of public stacks and of a cut-off worker.
+        # The swarm suite runs the full matrix, including the tests for data safety, public stacks and an isolated
+        # worker.
         part: [fuzz, simulation, faults, keepalived, attack, chaos, week, swarm]
     steps:
       - uses: actions/checkout@v5
@@ -25,7 +26,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - name: Let the lab use Debian's packages
+      - name: Install Debian's archive keys
         run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring
       - run: sudo --preserve-env=JAVA_HOME ./dev soak ${{ matrix.part }}
       - uses: actions/upload-artifact@v4

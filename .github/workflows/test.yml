@@ -38,7 +38,7 @@ jobs:
       - run: ./dev image
 
   test:
-    # No container: the lab makes network namespaces and starts Docker engines.
+    # This job does not run in a container, because the lab creates network namespaces and starts Docker engines.
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:

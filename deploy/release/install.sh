@@ -30,7 +30,7 @@ with_apt() {
   list=/etc/apt/sources.list.d/holdfast.list
   key | write /etc/apt/keyrings/holdfast.asc
   echo "deb [signed-by=/etc/apt/keyrings/holdfast.asc] $url apt/" | write "$list"
-  # Only this repository, so that another one that is down does not matter.
+  # Update only this repository, so that an outage of another one cannot fail the installation.
   as_root apt-get update -qq --error-on=any -o Dir::Etc::SourceList="$list" -o Dir::Etc::SourceParts=- -o APT::Get::List-Cleanup=0
   as_root apt-get install -y -q -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold holdfast
 }
@@ -51,7 +51,7 @@ with_tar() {
   key | grep -v '^[-=]' | base64 -d >key.gpg
   gpgv --quiet --keyring ./key.gpg SHA256SUMS.asc SHA256SUMS || die "signature verification failed; nothing was installed"
   grep -qxF "$(sha256sum "$name.tar.gz")" SHA256SUMS || die "checksum verification failed; nothing was installed"
-  # Like apt and dnf, don't restart the agent for nothing.
+  # Like apt and dnf, skip a version that is already installed, to avoid restarting the agent.
   installed=/usr/lib/holdfast/lib/archive.sha256
   if [ "$(cat $installed 2>/dev/null)" = "$(sha256sum "$name.tar.gz")" ]; then
     echo "Holdfast $version is already installed."
@@ -62,7 +62,7 @@ with_tar() {
   sha256sum "$name.tar.gz" | write $installed
 }
 
-# Nothing runs before the last line, so a download that is cut off does nothing.
+# Nothing runs until the last line, so a truncated download of this script has no effect.
 main() {
   case $(uname -sm) in
     'Linux x86_64') arch=amd64 ;;

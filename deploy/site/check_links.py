@@ -1,6 +1,6 @@
-"""Fails the site's build for a dead link or anchor, and for a page that the menu lacks.
+"""Fails the site's build if a link or anchor is broken, or if a page is missing from the navigation.
 
-MkDocs checks anchors only from 1.6 on, which Debian 12 and Ubuntu 24.04 do not have.
+MkDocs only checks anchors since version 1.6, which Debian 12 and Ubuntu 24.04 do not have.
 """
 
 import logging

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs or upgrades Holdfast from this folder, on a host with systemd. The configuration stays as it is.
-# usage: sudo ./install.sh [--remove]
+# Installs or upgrades Holdfast from this directory, on a host with systemd. An existing configuration is kept.
+# Usage: sudo ./install.sh [--remove]
 set -eu
 cd "$(dirname -- "$0")"
 home=/usr/lib/holdfast
@@ -20,7 +20,8 @@ command -v systemctl >/dev/null || die "this script requires systemd. To use ano
 if dpkg-query --search "$home/bin/holdfast" >/dev/null 2>&1 || rpm --query holdfast >/dev/null 2>&1; then
   die "Holdfast is already installed as a package; use apt or dnf to upgrade or remove it"
 fi
-# A second run would delete the files of the first. Only root may open the lock, so that no user can hold it.
+# Take a lock, because a concurrent run would delete this one's files. Only root can open the lock file, so that other
+# users cannot block the installation.
 umask 077
 exec 9>/run/holdfast-install.lock
 umask 022
@@ -44,11 +45,11 @@ if dpkg-query --search /etc/needrestart/conf.d/holdfast.conf >/dev/null 2>&1; th
   die "the holdfast package was removed but not purged, and purging it later would delete your configuration. Back up /etc/holdfast and /var/lib/holdfast, run apt purge holdfast, restore both directories, and try again"
 fi
 
-# Copy and try it first: a full disk or a C library that is too old must not stop a running agent.
+# Copy and test the new version first, so that a full disk or an outdated C library does not stop a running agent.
 rm -rf "$home.new"
 trap 'rm -rf "$home.new"' EXIT
 cp -R --preserve=mode,timestamps ".$home" "$home.new"
-# The umask of whoever unpacked the archive may have closed the files.
+# A restrictive umask may have made the files unreadable when the archive was unpacked.
 chmod -R go+rX,go-w "$home.new"
 [ ! -e /sys/fs/selinux/enforce ] || chcon -t java_exec_t "$home.new/runtime/bin/java" 2>/dev/null || true
 "$home.new/bin/holdfast" version >/dev/null || die "this build does not run on this host; it requires a different CPU architecture or a newer C library"
@@ -58,7 +59,7 @@ other_files | while read -r file; do
   [ -L "$file" ] || chmod go+r,go-w "/$file"
 done
 [ -e "$config" ] || [ -L "$config" ] || install -D -m 644 etc/holdfast/holdfast.conf "$config"
-# Finish whatever happens to the terminal: the hand-over ends an SSH session to the virtual address.
+# Finish even if the terminal goes away, because the handover ends any SSH session to the VIP.
 trap '' HUP INT PIPE
 step=after-install
 if [ -x "$home/lib/setup" ]; then
