@@ -264,7 +264,7 @@ final class MessageComposer {
         return alert.title()
                 + (hasCleared
                         ? " (this has just cleared, and will be resolved if it does not recur)"
-                        : " (last known state; Holdfast cannot check this at the moment)");
+                        : " (last known state)");
     }
 
     /** A service's outage and its general problem are one item for the reader. */
