@@ -78,7 +78,7 @@ final class ContainerImage {
                 DOCKER_BUILDKIT=0 BUILD_IMAGE=lab/maven BASE_IMAGE=lab/debian ./dev image 2>&1
                 docker save --output %s holdfast
                 """.formatted(folder, saved));
-        assertThat(output).doesNotContain("the start cache is only partly trained");
+        assertThat(output).doesNotContain("the AOT cache is only partly trained");
         archive = saved.toString();
     }
 

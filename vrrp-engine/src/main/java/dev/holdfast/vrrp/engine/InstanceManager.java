@@ -164,7 +164,7 @@ final class InstanceManager {
         Arena arena = Arena.ofConfined();
         try {
             InstanceManager manager = new InstanceManager(loop, new SafeListener(listener), arena);
-            // The start cache is also trained in a docker build, which lacks that right. No instance starts there.
+            // The AOT cache is also trained in a docker build, which lacks that permission. No instance starts there.
             if (!Boolean.getBoolean("holdfast.training")) {
                 manager.requireNetAdmin();
             }

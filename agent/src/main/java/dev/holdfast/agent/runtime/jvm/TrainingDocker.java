@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 
 /**
- * A fake Docker daemon for the training run in which the script {@code write-start-cache} creates the AOT cache.
+ * A fake Docker daemon for the training run in which the script {@code write-aot-cache} creates the AOT cache.
  *
  * <p>The cache covers only the code that runs during training, so the agent needs a Swarm to read, but the machine that
  * builds or installs Holdfast may not have one. This class runs as a separate process, and a normal agent never loads
