@@ -75,5 +75,6 @@ nav:
   - Contributing:
       - contributing/design.md
       - contributing/testing.md
+      - contributing/docker-workarounds.md
       - contributing/races.md
       - contributing/release.md
