@@ -1,6 +1,6 @@
-# A Redis cache, or a backup job on the postgres image: the image says VOLUME /data, and nothing is mounted there.
-# Right: healed, and no warning. Swarm gives every new task an empty one anyway.
-# On the healer, the force deletes the old volume unless a created container refers to it.
+# A Redis cache, or a backup job on the postgres image: the image declares VOLUME /data, and nothing is mounted there.
+# Expected: the Swarm recovers without a warning, because every new task gets an empty volume anyway.
+# On the recovering manager, the forced recovery deletes the old volume unless another container refers to it.
 version: "3.8"
 services:
   it:

@@ -1,5 +1,5 @@
-# A stop grace period over 10 s, on the healer.
-# Right: healed, including the restart of Docker that the load balancers need.
+# A stop grace period of more than 10 s, on the recovering manager.
+# Expected: the Swarm recovers, including the restart of Docker that the load balancers need.
 version: "3.8"
 services:
   it:

@@ -1,5 +1,5 @@
-# One task failed during its last update. The next one runs well, but Swarm says "paused" until the next deploy.
-# Right: healed, and it starts only where its volume is.
+# One task failed during the last update. Its replacement runs, but the update stays "paused" until the next deploy.
+# Expected: the Swarm recovers, and the task only starts on the host that has its volume.
 version: "3.8"
 services:
   it:

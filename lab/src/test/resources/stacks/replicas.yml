@@ -1,5 +1,5 @@
-# Consul, or a proxy with its certificates: each replica has a volume of its own, on whichever host Swarm chose.
-# Right: refused, with a warning. Forced all the same, two replicas started on one empty volume.
+# Consul, or a proxy with its certificates: each replica has its own volume, on whichever host Swarm chose.
+# Expected: Holdfast warns and refuses to recover. When we forced it anyway, two replicas started on one empty volume.
 version: "3.8"
 services:
   it:

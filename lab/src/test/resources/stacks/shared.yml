@@ -1,5 +1,5 @@
-# A folder that every host mounts from a NAS, Gluster or Ceph.
-# Right: no warning, no pin, no data-left-behind. After a heal it runs on a survivor.
+# A directory that every host mounts from a NAS, Gluster or Ceph.
+# Expected: no warning, no pin and no data-left-behind. After a recovery, the task runs on a survivor.
 version: "3.8"
 services:
   it:

@@ -1,5 +1,6 @@
-# Dokploy's default for an app with a volume. It matters when it runs on the healer and another node survives.
-# Right: healed, and it starts only where its volume is.
+# Dokploy's default for an app with a volume. It matters if the task runs on the recovering manager and another node
+# survives.
+# Expected: the Swarm recovers, and the task only starts on the host that has its volume.
 version: "3.8"
 services:
   it:

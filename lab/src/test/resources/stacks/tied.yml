@@ -1,5 +1,6 @@
-# MongoDB, set up as our how-to says: a named volume and a constraint. The image has a second VOLUME (mongo: /data/configdb), here /data.
-# Right: healed, and no warning. The service waits for m2.
+# MongoDB, set up as in our how-to, with a named volume and a constraint.
+# The image declares a second VOLUME, which is /data/configdb for mongo and /data here.
+# Expected: the Swarm recovers without a warning, and the service waits for m2.
 version: "3.8"
 services:
   it:

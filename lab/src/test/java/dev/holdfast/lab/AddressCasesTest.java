@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Set-ups from public bug reports, on two hosts with the configuration that init and join write. */
+/** Reproduces setups from public bug reports, on two hosts with the configuration that init and join write. */
 @EndToEnd
 @Tag("soak")
 class AddressCasesTest {
@@ -123,7 +123,7 @@ class AddressCasesTest {
         lab.awaitSoleOwner(b.host(), ADDRESS, SOON);
         a.host().link().plug();
         Await.holdsFor(
-                "the addresses stay away",
+                "the VIPs do not return to a",
                 Duration.ofSeconds(20),
                 () -> !a.host().holds(VIP) && !a.host().holds(ADDRESS));
     }
@@ -138,9 +138,9 @@ class AddressCasesTest {
         awaitStatus("Port 53 is not published at the VIP");
         awaitStatus("is inherited from its image");
         Await.holdsFor(
-                "nobody holds the address", PROMPTLY, () -> lab.ownersOf(ADDRESS).isEmpty());
+                "no host owns the VIP", PROMPTLY, () -> lab.ownersOf(ADDRESS).isEmpty());
 
-        // The DNS how-to gives this form, so that containers on the holder get their answers over UDP.
+        // The DNS how-to recommends this form, so that containers on the VIP's owner get their replies over UDP.
         b.host().exec("sysctl", "-w", "net.ipv4.ip_nonlocal_bind=1");
         up(
                 b,

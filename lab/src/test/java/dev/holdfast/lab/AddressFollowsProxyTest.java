@@ -10,14 +10,17 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Restarts and updates on two managers and a worker, with the configuration that init and join write. */
+/**
+ * Tests that the VIP follows a proxy through restarts and updates, on two managers and a worker with the configuration
+ * that init and join write.
+ */
 @EndToEnd
 @Tag("soak")
 class AddressFollowsProxyTest {
     private static final Duration SOON = Duration.ofMinutes(2);
     private static final Duration PROMPTLY = Duration.ofSeconds(5);
 
-    /** Longer than a silent port takes to move the address, and to cause a warning. */
+    /** Longer than an unresponsive port takes to cause a failover and a warning. */
     private static final Duration WATCH = Duration.ofSeconds(12);
 
     private SwarmCluster cluster;
@@ -79,7 +82,7 @@ class AddressFollowsProxyTest {
         awaitPort(edge.host().address(), 80, SOON);
         awaitPort(VIP, 80, PROMPTLY);
 
-        // A reboot that lasts until the other hosts no longer count as worse.
+        // Simulate a reboot that lasts until the other hosts' priority penalty has expired.
         agent.terminate();
         edge.stop();
         Await.until(

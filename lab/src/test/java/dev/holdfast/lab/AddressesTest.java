@@ -23,9 +23,12 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** What an agent sees to about its addresses: they end with it, nobody else has them, and they stay. */
+/**
+ * Tests how an agent maintains its VIPs: they expire if it dies, conflicts are reported, and a VIP that another program
+ * removes is restored.
+ */
 @EndToEnd
-@Isolated("putting an address back waits for the kernel's network lock, which all labs share")
+@Isolated("restoring a VIP needs the kernel's network lock, which all labs share")
 @Execution(ExecutionMode.CONCURRENT)
 class AddressesTest {
     @Test
@@ -34,7 +37,7 @@ class AddressesTest {
         List<VipWatch> watches = RouterPair.VIPS.stream().map(lab::watch).toList();
         AgentProcess agent = AgentProcess.start(a, RouterPair.holdfast(a, 200, Duration.ofSeconds(1)));
         RouterPair.VIPS.forEach(vip -> lab.awaitSoleOwner(a, vip, LIMIT));
-        // Long enough for an address that nobody renews to be gone.
+        // Six advertisements outlast the VIP's lifetime, so the VIP would be gone if the agent did not renew it.
         double sent = agent.metric("holdfast_vrrp_advertisements_sent_total", "vrrp_instance", "VI_4");
         Await.until(
                 "six more adverts",
@@ -48,10 +51,10 @@ class AddressesTest {
         Instant dead = Instant.now();
         for (VipWatch watch : watches) {
             Await.until(
-                    "the end of the address",
+                    "the VIP to expire",
                     LIMIT,
                     () -> watch.ownerships().getLast().to().isPresent());
-            // The kernel looks for expired addresses some times a second.
+            // Allow some slack, because the kernel only checks for expired addresses a few times a second.
             assertThat(watch.ownerships().getLast().to().orElseThrow())
                     .isBetween(alive.plusSeconds(1), dead.plusMillis(4_500));
         }
@@ -123,12 +126,13 @@ class AddressesTest {
         RouterPair routers = RouterPair.start(lab, Program.HOLDFAST, Program.HOLDFAST);
         Rival owner = routers.first();
         Host host = owner.host();
-        // A program that goes on running, as a network service does: ip with commands from a FIFO.
+        // Like a network manager, the program that removes the VIP must keep running, so ip reads its commands from a
+        // FIFO.
         Path commands = host.directory().resolve("commands");
         host.exec("mkfifo", commands.toString());
         LabProcess remover = host.start("remover", "ip", "-force", "-batch", commands.toString());
         int said = printed(owner);
-        // A machine that stalled during the start has rightly caused an election already.
+        // Take a baseline, because a stall of the machine during startup may already have caused an election.
         double elections =
                 owner.agent().metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_4", "to", "MASTER");
         Instant struck = Instant.now();
@@ -138,7 +142,7 @@ class AddressesTest {
                 writer.flush();
                 int round = i;
                 Await.until(
-                        "the address to be put back",
+                        "the VIP to be restored",
                         LIMIT,
                         () -> routers.ownerships(VIP_4).size() > round + 1 && host.holds(VIP_4));
             }

@@ -12,18 +12,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * The agent that heals is killed at some step of it, and started again. Needs proxies between agents and engines. The engine
- * is forced once in all, whatever the agent still knew.
+ * Scenarios that kill and restart the recovering agent at each step of a forced recovery. Docker must receive exactly
+ * one force call, no matter how much the agent had recorded. The trial needs {@link SwarmTrial.Setup#withProxies}.
  */
 enum AgentKilled implements SwarmTrial.Scenario {
-    /** It has taken the address, and waits for the hold. */
+    /** The agent has taken over the VIP, and is waiting for the hold time to pass. */
     HOLDING("agent killed while it waits") {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
             trial.agent(survivor).process().awaitLine("Entering MASTER STATE", SwarmTrial.RAFT);
         }
     },
-    /** It has written down that it is about to force, and the engine does not know yet. */
+    /** The agent has journaled the force call, but the call has not reached Docker. */
     BEFORE_THE_CALL("agent killed right before the call") {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
@@ -32,14 +32,14 @@ enum AgentKilled implements SwarmTrial.Scenario {
             stop.await();
         }
     },
-    /** The engine works on it. */
+    /** Docker is processing the force call. */
     DURING_THE_CALL("agent killed during the call") {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
             Await.until("the engine to be forced", SwarmTrial.RAFT, () -> survivor.forceCalls() == 1);
         }
     },
-    /** The engine has done it, and the answer is on its way. */
+    /** Docker has completed the force call, but the agent has not received the response. */
     BEFORE_THE_ANSWER("agent killed right before the answer") {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
@@ -48,12 +48,12 @@ enum AgentKilled implements SwarmTrial.Scenario {
             stop.await();
         }
     },
-    /** It has the answer, and looks whether it is true. */
+    /** The agent has received the response, and is verifying the result. */
     VERIFYING("agent killed while it verifies") {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
-            // The engine's log has the call before the proxy has its answer; the next question of the agent comes
-            // after.
+            // Docker logs the force call before the proxy sees its response, so block the agent's next request, which
+            // comes after that response.
             Stop stop = new Stop(true, call -> !call.isForce() && survivor.forceCalls() == 1);
             trial.proxy(survivor).tamper(stop);
             stop.await();
@@ -66,10 +66,10 @@ enum AgentKilled implements SwarmTrial.Scenario {
         this.text = text;
     }
 
-    /** Waits until the agent is at that step, and keeps it there. */
+    /** Waits until the agent has reached this step, and keeps it there if the proxy can. */
     abstract void awaitStep(SwarmTrial trial, Dockerd survivor);
 
-    /** Stops the first call that fits, and loses it in the end. */
+    /** Blocks the matching calls, so that their responses never reach the agent. */
     private static final class Stop implements Meddler {
         private final boolean atRequest;
         private final Predicate<Call> fits;
@@ -106,7 +106,7 @@ enum AgentKilled implements SwarmTrial.Scenario {
         void await() {
             try {
                 if (!reached.await(SwarmTrial.RAFT.multipliedBy(2).toMillis(), TimeUnit.MILLISECONDS)) {
-                    throw new LabException("no such call came");
+                    throw new LabException("the expected call did not arrive");
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

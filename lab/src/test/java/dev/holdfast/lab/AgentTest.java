@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The agent as a process: its end, its trackers and hooks, its reload. */
+/** Tests the agent as a real process: shutdown, trackers, hooks and configuration reloads. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class AgentTest {
-    /** For a process to run at all, on a busy machine. */
+    /** The allowance for scheduling delays on a busy machine. */
     private static final Duration NOISE = Duration.ofSeconds(2);
 
     private static AgentProcess start(Host host, int priority) {
@@ -59,13 +59,13 @@ class AgentTest {
                                 .findFirst()
                                 .orElse(null))
                 .at();
-        // Skew_Time alone, not Master_Down_Interval: the advert with priority 0 says that nobody need be waited for.
+        // An advertisement with priority 0 makes the BACKUP wait for Skew_Time instead of Master_Down_Interval.
         assertThat(Duration.between(resigned, taken))
                 .isBetween(
                         Duration.ofMillis(Mode.V2_MULTICAST.skewMillis(100) - 20),
                         Duration.ofMillis(Mode.V2_MULTICAST.masterDownMillis(100)));
         assertThat(watch.longestOverlapSince(before))
-                .as("a waits for b's announcement, half a second at most")
+                .as("a waits at most half a second for b's announcement")
                 .isLessThan(Duration.ofMillis(500).plus(NOISE));
         Await.until("answers from b", LIMIT, () -> probe.currentResponder().equals(Optional.of("b")));
         assertThat(probe.longestGapSince(before).length())
@@ -157,7 +157,7 @@ class AgentTest {
         a.exec("ip", "link", "delete", "uplink");
         agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         Await.until(
-                "the status to say so", LIMIT, () -> agent.status().toString().contains("no such interface"));
+                "the status to report the missing interface", LIMIT, () -> agent.status().toString().contains("no such interface"));
     }
 
     @Test
@@ -174,7 +174,7 @@ class AgentTest {
         lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         agentA.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
         Await.until(
-                "a to have said its lower priority",
+                "a to advertise its lower priority",
                 LIMIT,
                 () -> sniffer.adverts().stream()
                         .anyMatch(advert -> advert.source().equals(a.address()) && advert.priority() == 50));
@@ -215,7 +215,7 @@ class AgentTest {
                 Router.of(Mode.V3_FAST, 200)
                         .holdfast(a, "notify { any = [\"%s\"], stop = [\"%s\"] }".formatted(notify, stop), ""));
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        Await.until("the hook of MASTER", LIMIT, () -> a.read("notified").contains("MASTER"));
+        Await.until("the MASTER hook", LIMIT, () -> a.read("notified").contains("MASTER"));
         assertThat(agent.terminate()).isZero();
         assertThat(a.read("notified").lines())
                 .containsSubsequence("INSTANCE VI_1 BACKUP 200", "INSTANCE VI_1 MASTER 200", "stop");
@@ -253,11 +253,11 @@ class AgentTest {
                         """.formatted(check, a.interfaceName(), Router.VIP, open, slow, fault));
         agent.process().awaitLine("hook /bin/sh for BACKUP failed: exit status 1: nobody", LIMIT);
         agent.process().awaitLine("not run as root: any user can change " + open, LIMIT);
-        Await.until("the long hook of MASTER", LIMIT, () -> a.read("notified").contains("master"));
+        Await.until("the slow MASTER hook to start", LIMIT, () -> a.read("notified").contains("master"));
         a.write("bad", "");
         agent.process().awaitLine("Script check is DOWN: exit status 1: no service", LIMIT);
         Await.until(
-                "the hook of FAULT beside it", LIMIT, () -> a.read("notified").contains("fault"));
+                "the FAULT hook to run concurrently", LIMIT, () -> a.read("notified").contains("fault"));
         assertThat(a.read("notified")).doesNotContain("open");
     }
 
@@ -272,7 +272,7 @@ class AgentTest {
 
         agent.reload(router.holdfast(a).replace("priority = 150", "priority = 1500"));
         Await.until(
-                "the refusal in the log",
+                "the rejection in the log",
                 LIMIT,
                 () -> Pattern.compile("priority.*1500|1500.*priority")
                         .matcher(agent.log())
@@ -283,7 +283,7 @@ class AgentTest {
 
         agent.reload("holdfast { this is not { a configuration");
         Await.until(
-                "the second refusal",
+                "the second rejection",
                 LIMIT,
                 () -> agent.log()
                                 .lines()

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Messages from real agents to a real ntfy server, behind TLS and a password. */
+/** Tests notifications from real agents to a real ntfy server that requires TLS and a password. */
 @EndToEnd
 @Tag("soak")
 @Execution(ExecutionMode.CONCURRENT)
@@ -20,7 +20,7 @@ class AlertsTest {
     private static final String FILE = "holdfast.conf";
     private static final String SECRET = "hush";
 
-    /** {@code ./dev soak} unpacks it. */
+    /** The ntfy executable, which {@code ./dev soak} unpacks. */
     private static final String NTFY =
             Path.of("../target/debian/ntfy/usr/bin/ntfy").toAbsolutePath().toString();
 
@@ -126,7 +126,7 @@ class AlertsTest {
         a.process().signal("KILL");
         ntfy.await("problem", 1);
 
-        // The receiver is away while the host returns.
+        // The receiver is unreachable while the host returns.
         ntfy.host().link().cut();
         a.restart();
         Await.until("a failed attempt", SOON, () -> b.cluster().toString().contains("alerts-failing"));
@@ -157,7 +157,7 @@ class AlertsTest {
         lab.awaitSoleOwner(a.host(), Router.VIP, SOON);
         assertThat(b.command("status", "--check")).contains("Alerts are not configured on b");
 
-        // An error on a host without alerts.
+        // Cause an error on the host that has no receiver configured.
         String good = second.read(FILE);
         b.reload(good + ntfy.keys().replace("\"", ""));
         assertThat(a.tryCommand("status", "--check").exit()).isOne();

@@ -12,16 +12,16 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What an attack costs the agent that it is meant for.
+ * The measured impact of an attack on the agent that it targets.
  *
- * @param adverts how many it sent
- * @param longestGap between two of them
- * @param megabytes of memory, at the most
- * @param processors that it kept busy, on average
- * @param slowestAnswer of {@code /healthz}
- * @param unanswered how often {@code /healthz} did not answer with 200
- * @param logLines that it wrote
- * @param comesBack how long another agent that starts anew takes until both are connected to each other
+ * @param adverts the number of advertisements that the agent sent
+ * @param longestGap the longest time between two advertisements
+ * @param megabytes the peak resident memory
+ * @param processors the average number of cores that the agent used
+ * @param slowestAnswer the slowest response from {@code /healthz}
+ * @param unanswered how often {@code /healthz} did not respond with 200
+ * @param logLines the number of lines that the agent logged
+ * @param reconnectTime how long a restarted peer takes until the two agents are connected again
  */
 record AttackCost(
         long adverts,
@@ -33,12 +33,12 @@ record AttackCost(
         int logLines,
         Duration comesBack) {
 
-    /** A heap of 76 MB, and what Java needs beside it. */
+    /** The heap of 76 MB plus the JVM's overhead. */
     private static final long MOST_MEGABYTES = 200;
 
     private static final double TICKS_PER_SECOND = 100;
 
-    /** Watches the agent, which must be MASTER, from the attack's first packet on, when its code is still cold. */
+    /** Measures the agent, which must be MASTER, from the first packet of the attack, while its code is still cold. */
     static AttackCost of(Lab lab, AgentProcess agent, Runnable beginAttack, Duration length) {
         int linesBefore = agent.process().lines().size();
         long megabytes = 0;
@@ -91,7 +91,7 @@ record AttackCost(
         return new AttackCost(adverts, longestGap, megabytes, processors, slowestAnswer, unanswered, logLines, after);
     }
 
-    /** Fails unless the agent did its duty meanwhile. */
+    /** Asserts that the agent kept advertising and responding, with bounded memory and logging. */
     void isAcceptable(Duration mostGap) {
         assertThat(this).satisfies(cost -> {
             assertThat(cost.longestGap()).isLessThan(mostGap);
@@ -103,7 +103,7 @@ record AttackCost(
 
     private static long processorTicks(AgentProcess agent) {
         String stat = read(agent, "stat");
-        // The program's name before it may hold blanks.
+        // Skip the program name, which may contain spaces.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         return Long.parseLong(fields[11]) + Long.parseLong(fields[12]);
     }
@@ -125,7 +125,7 @@ record AttackCost(
         }
     }
 
-    /** A line of a table in Markdown. */
+    /** Formats the measurements as a row of a Markdown table. */
     String row(String attack) {
         return String.format(
                 Locale.ROOT,

@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Whoever reaches an agent may do what they like: the address stays, adverts go on, memory and log have an end, and the other agents get
- * through.
+ * Attacks an agent through every interface that it exposes. It must keep the VIP, keep advertising, bound its memory
+ * and its log, and stay reachable for the other agents.
  */
 @EndToEnd
 // It measures fractions of a second, and its floods would disturb the other tests too.
@@ -32,21 +32,27 @@ import org.junit.jupiter.params.provider.MethodSource;
 class AttackTest {
     private static final String SECRET = "hex:" + "5a".repeat(32);
 
-    /** Short to send and large to keep. */
+    /** A message that is small on the wire, but takes a lot of memory once it is parsed. */
     private static final String NESTED = "{\"type\":\"Report\",\"body\":{\"x\":[" + "[],".repeat(7_900) + "[]]}}";
 
     private static final String NEW_NAME =
             "{\"type\":\"Inventory\",\"body\":{\"€SERIAL" + "x".repeat(45_000) + "\":1}}";
 
-    /** How long an attack goes on. */
+    /** The duration of each attack. */
     private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("holdfast.attack.seconds", 10));
 
-    /** An advert every 100 ms. Where other tests run beside this one, all that counts is that no other host has to take over. */
+    /**
+     * The longest allowed gap between advertisements, which are due every 100 ms. If other tests run concurrently, the
+     * gap only has to be short enough to avoid a failover.
+     */
     private static final Duration GAP_ALONE = Duration.ofMillis(150);
 
     private static final Duration GAP_BESIDE_OTHERS = Duration.ofMillis(Mode.V3_FAST.masterDownMillis(100));
 
-    /** The attacker is another host, a user of the other agent's host, and one of the agent's own. */
+    /**
+     * The two agents and three attackers: one on a third host, one on the other agent's host, and one on the target's
+     * own host.
+     */
     private record Scene(
             AgentProcess agent,
             AgentProcess other,
@@ -68,17 +74,17 @@ class AttackTest {
     }
 
     enum Attack {
-        HTTP_CLIENTS("HTTP: requests without end, answers that nobody reads"),
-        STATUS_SOCKET("status.sock: requests without end, each with a new field name"),
-        ARP("ARP: a flood of claims to the address"),
-        ADVERTS("VRRP: a flood of adverts for our virtual router with a forged signature"),
-        SILENT("channel: connections that say nothing"),
-        HALF("channel: half handshakes"),
-        RECORDS("channel: records without end"),
-        SLOW("channel: a byte now and then"),
+        HTTP_CLIENTS("HTTP: endless requests, and responses that are never read"),
+        STATUS_SOCKET("status.sock: endless requests, each with a new field name"),
+        ARP("ARP: a flood of claims to the VIP"),
+        ADVERTS("VRRP: a flood of advertisements for our virtual router with a forged signature"),
+        SILENT("channel: idle connections"),
+        HALF("channel: incomplete handshakes"),
+        RECORDS("channel: endless TLS records"),
+        SLOW("channel: slow handshakes"),
         WRONG_TOKEN("channel: handshakes with another secret"),
-        INSIDER_HANDSHAKES("channel: handshakes with the token, again and again"),
-        INSIDER_MESSAGES("channel: with the token, messages without end, answers that nobody reads"),
+        INSIDER_HANDSHAKES("channel: repeated handshakes with the token"),
+        INSIDER_MESSAGES("channel: endless messages with the token, and replies that are never read"),
         FILES("files: a FIFO, zeros, a directory or garbage as configuration, garbage as state");
 
         private final String what;
@@ -192,7 +198,7 @@ class AttackTest {
             assertThat(other.process().linesFrom(lines))
                     .noneMatch(line -> line.text().contains("Entering MASTER"));
             assertThat(lab.ownersOf(Router.VIP)).containsExactly(a);
-            // Not even when it has to find its way in anew.
+            // A peer must also be able to reconnect during the attack.
             other.restart();
             long up = System.nanoTime();
             awaitConnected(agent, other);
@@ -205,7 +211,7 @@ class AttackTest {
                     LIMIT,
                     () -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_bad") > 0);
         }
-        // Nothing has stopped listening.
+        // The agent must still react to a reload.
         Command.run("rm", "-rf", a.directory().resolve("holdfast.conf").toString()).orThrow();
         agent.reload(config(a, 200, known));
         assertThat(agent.log()).contains("Configuration reloaded");

@@ -34,7 +34,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
-/** A host that does to an agent what anybody on its network can do. All of it goes on until it is closed. */
+/** Attacks an agent in the ways that any host on its network could. Each attack continues until {@link #close}. */
 final class Attacker implements AutoCloseable {
     private static final int HTTP_PORT = 9651;
     private static final int CHANNEL_PORT = 9652;
@@ -42,10 +42,10 @@ final class Attacker implements AutoCloseable {
     /** How many connections one thread leaves open. */
     private static final int OPEN = 200;
 
-    /** Between two packets, microseconds. */
+    /** The delay between packets in microseconds, if other tests run concurrently. */
     private static final long BETWEEN_PACKETS = 500;
 
-    /** Between two connections or messages of a thread, for which the agent has to compute, microseconds. */
+    /** The same delay for connections and messages, which cost the agent more CPU time than packets. */
     private static final long BETWEEN_MESSAGES = 250_000;
 
     private final boolean alone;
@@ -54,18 +54,22 @@ final class Attacker implements AutoCloseable {
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean closed;
 
-    /** Something that is done again and again. */
+    /** One iteration of an attack. */
     private interface Deed {
         void run() throws IOException;
     }
 
-    /** @param alone whether it may take all processors; else it leaves some to the tests that run beside it */
+    /**
+     * Creates an attacker that is idle until an attack is started.
+     *
+     * @param alone whether it may use all cores, instead of leaving some to concurrent tests
+     */
     Attacker(Host host, boolean alone) {
         this.host = host;
         this.alone = alone;
     }
 
-    /** Connections that send headers without an end, and others that never read what they ask for. */
+    /** Opens HTTP connections, half of which never finish their headers, while the rest never read the response. */
     void hostileClients(Host victim, int connections) {
         byte[] header = ("X: " + "x".repeat(370_000)).getBytes(StandardCharsets.US_ASCII);
         for (int i = 0; i < connections; i++) {
@@ -86,7 +90,7 @@ final class Attacker implements AutoCloseable {
         }
     }
 
-    /** Requests to the socket that every user may write to, each with a long field name of its own. */
+    /** Sends requests to the world-writable status socket, each with a long, unique field name. */
     void newFieldNames(Path socket) {
         AtomicInteger serial = new AtomicInteger();
         begin(() -> {
@@ -98,10 +102,10 @@ final class Attacker implements AutoCloseable {
         });
     }
 
-    /** Says by ARP that the address is here, each time with another MAC. */
+    /** Floods the network with ARP claims to the address, each from a different MAC address. */
     void arpFlood(String address) {
-        // The bridge's table has no limit. Millions of entries stall the kernel that all hosts share, also in the next
-        // test.
+        // The bridge's forwarding table is unbounded. Millions of entries would stall the kernel that all hosts share,
+        // even during the next test.
         host.link().stopLearning();
         Thread flood = new Thread(() -> host.call(() -> {
             try (Arena arena = Arena.ofConfined();
@@ -119,7 +123,10 @@ final class Attacker implements AutoCloseable {
         start(flood);
     }
 
-    /** Sends an advert again and again, with a signature of which only the HMAC is wrong. That costs its receiver most. */
+    /**
+     * Floods the network with an advertisement whose signature is valid except for the HMAC, which is the most
+     * expensive kind to reject.
+     */
     void advertFlood(byte[] unsigned, int keyId) {
         start(new Thread(() -> host.call(() -> {
             int ifindex = NetworkInterface.getByName(host.interfaceName()).getIndex();
@@ -152,7 +159,7 @@ final class Attacker implements AutoCloseable {
         })));
     }
 
-    /** Connections to the channel between agents, always new ones, that say this and leave the rest to the agent. */
+    /** Keeps opening connections to the peer channel, each of which sends the given bytes and then goes idle. */
     void connections(String address, byte[] said) {
         Deque<Socket> open = new ArrayDeque<>();
         begin(() -> {
@@ -167,7 +174,7 @@ final class Attacker implements AutoCloseable {
         });
     }
 
-    /** The first message of TLS, for which the agent must compute before it can know who says it. */
+    /** Returns a TLS ClientHello, which makes the agent do expensive work before it can authenticate the sender. */
     static byte[] hello() {
         try {
             SSLEngine engine = SSLContext.getDefault().createSSLEngine();
@@ -181,14 +188,14 @@ final class Attacker implements AutoCloseable {
         }
     }
 
-    /** A TLS record that announces the greatest length and more to come, and has no end. */
+    /** Returns the start of a TLS handshake message that declares the maximum length and is never completed. */
     static byte[] endlessRecord() {
         byte[] record = new byte[1 << 20];
         System.arraycopy(new byte[] {0x16, 3, 1, 0x40, 0, 1, (byte) 0xFF, (byte) 0xFF, (byte) 0xFF}, 0, record, 0, 9);
         return record;
     }
 
-    /** A byte now and then, for as long as the agent listens to it. */
+    /** Sends a ClientHello one byte at a time, for as long as the agent keeps the connection open. */
     void slowHandshakes(String address) {
         byte[] hello = hello();
         begin(() -> {
@@ -202,7 +209,10 @@ final class Attacker implements AutoCloseable {
         });
     }
 
-    /** Whole handshakes. With the right secret what follows is this message, again and again, and no answer is read. SERIAL in it becomes a new number each time. */
+    /**
+     * Performs complete handshakes. If the secret is right, it then sends the message repeatedly without reading the
+     * replies, and replaces {@code SERIAL} in it with a new number each time.
+     */
     void handshakes(String address, String secret, String message) {
         Insider insider = new Insider("x" + threads.size(), secret);
         begin(() -> {
@@ -218,7 +228,10 @@ final class Attacker implements AutoCloseable {
         });
     }
 
-    /** Has the agent read its configuration anew when that is something else, with garbage where it keeps its state. */
+    /**
+     * Keeps replacing the configuration file with something unusable, corrupting the state files, and making the agent
+     * reload.
+     */
     void files(AgentProcess agent) {
         String folder = agent.host().directory().toString();
         begin(() -> {
@@ -250,7 +263,7 @@ final class Attacker implements AutoCloseable {
                     breathe(BETWEEN_MESSAGES);
                     deed.run();
                 } catch (IOException e) {
-                    // Refused or cut off: the next try.
+                    // The connection was refused or closed, so try again.
                     pause(10);
                 }
             }

@@ -24,8 +24,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * A headless Chromium, driven by its DevTools protocol through two FIFOs, so that nothing has to be reached across
- * namespaces.
+ * A headless Chromium. It is controlled with the DevTools protocol over two FIFOs, which avoids a connection across
+ * network namespaces.
  */
 final class Browser implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -54,12 +54,12 @@ final class Browser implements AutoCloseable {
         Thread.ofPlatform().daemon().name("lab-browser").start(this::read);
     }
 
-    /** Starts one with an empty page. */
+    /** Starts a browser with a blank page on a lab host. */
     static Browser start(Host host) {
         return start(host.directory(), command -> host.start("chromium", command, List.of()));
     }
 
-    /** The same on this machine itself, without a lab. */
+    /** Starts a browser with a blank page on this machine, without a lab. */
     static Browser start(Path folder) {
         return start(
                 folder,
@@ -84,15 +84,15 @@ final class Browser implements AutoCloseable {
         }
     }
 
-    /** Opens an address. */
+    /** Navigates to a URL. */
     void open(String url) {
         call("Page.navigate", Map.of("url", url));
     }
 
     /**
-     * Looks through another window.
+     * Emulates a viewport and a color scheme.
      *
-     * @param width in CSS pixels; below 500 it is a phone's
+     * @param width the width in CSS pixels; a value below 500 emulates a phone
      * @param scheme {@code dark} or {@code light}
      */
     void look(int width, String scheme) {
@@ -104,19 +104,19 @@ final class Browser implements AutoCloseable {
                 Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
     }
 
-    /** What an expression of JavaScript is on the page, as text. */
+    /** Evaluates a JavaScript expression on the page, and returns the result as a string. */
     String evaluate(String expression) {
         return call("Runtime.evaluate", Map.of("expression", "String(" + expression + ")"))
                 .at("/result/value")
                 .asText();
     }
 
-    /** The text that a reader sees in an element. */
+    /** Returns the visible text of an element. */
     String text(String selector) {
         return evaluate("document.querySelector(\"" + selector + "\")?.innerText ?? \"\"");
     }
 
-    /** Writes a picture of the whole page. */
+    /** Saves a screenshot of the whole page. */
     void picture(Path file) {
         JsonNode picture = call("Page.captureScreenshot", Map.of("format", "png", "captureBeyondViewport", true));
         try {
@@ -127,7 +127,7 @@ final class Browser implements AutoCloseable {
         }
     }
 
-    /** Exceptions of the page's script, and what the browser refused it. */
+    /** Returns the page's uncaught exceptions and security violations. */
     List<String> complaints() {
         synchronized (answered) {
             return List.copyOf(complaints);
@@ -153,7 +153,7 @@ final class Browser implements AutoCloseable {
             }
         });
         if (answer.has("error")) {
-            throw new LabException("the browser refuses " + method + ": " + answer);
+            throw new LabException("the browser rejected " + method + ": " + answer);
         }
         return answer.path("result");
     }
@@ -170,7 +170,7 @@ final class Browser implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            // It ended; whoever waits for an answer says so.
+            // The browser has exited. Any pending call reports this when it times out.
         }
     }
 

@@ -11,7 +11,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Faults that only clients notice, on hosts that init and join have set up. The chaos soak has those of the mesh. */
+/**
+ * Tests faults that only clients notice, on hosts that init and join have set up. The chaos soak test covers faults of
+ * the routing mesh.
+ */
 @EndToEnd
 @Tag("soak")
 class ClientsServedTest {

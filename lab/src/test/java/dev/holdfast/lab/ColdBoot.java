@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/** All hosts lost power, and come back. */
+/** Scenarios in which all hosts lose power and then boot again. */
 enum ColdBoot implements SwarmTrial.Scenario {
-    /** All at the same time: they elect. */
+    /** All hosts boot at the same time, and elect a leader. */
     TOGETHER("cold boot, all at once") {
         @Override
         void powerOn(SwarmTrial trial) {
@@ -17,7 +17,7 @@ enum ColdBoot implements SwarmTrial.Scenario {
             whole(trial, on, 0);
         }
     },
-    /** The last one first, the others a minute later: it must not take them for dead. */
+    /** The last host boots a minute before the others, and must not conclude that they are lost. */
     ONE_FIRST("cold boot, the last host 60 s before the others") {
         @Override
         void powerOn(SwarmTrial trial) {
@@ -29,7 +29,7 @@ enum ColdBoot implements SwarmTrial.Scenario {
             whole(trial, on, 0);
         }
     },
-    /** One by one, the last one first, 20 s between. */
+    /** The hosts boot in reverse order, 20 s apart. */
     ONE_BY_ONE("cold boot, one by one each 20 s, the last host first") {
         @Override
         void powerOn(SwarmTrial trial) {
@@ -42,7 +42,7 @@ enum ColdBoot implements SwarmTrial.Scenario {
             whole(trial, on, 0);
         }
     },
-    /** Only the last one: it is healed. */
+    /** Only the last host boots, and it recovers the Swarm. */
     OTHERS_NEVER("cold boot, the others do not come") {
         @Override
         void powerOn(SwarmTrial trial) {

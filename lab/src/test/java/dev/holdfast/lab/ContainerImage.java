@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** The container image on lab hosts. The property {@code holdfast.image} may name an archive that was built before. */
+/**
+ * Builds the container image and loads it on lab hosts. To skip the build, set the system property
+ * {@code holdfast.image} to an existing archive.
+ */
 final class ContainerImage {
     static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     static final String TOKEN = "a secret of more than thirty-two bytes";
@@ -23,7 +26,10 @@ final class ContainerImage {
         on(engine, "docker load --input " + archive);
     }
 
-    /** Returns the README's command, and writes its env file. Lab hosts share one file system, so the host's paths change. */
+    /**
+     * Returns the README's command, and writes its env file. The host paths are adjusted, because lab hosts share one
+     * file system.
+     */
     static String readmeLine(Dockerd engine) throws IOException {
         engine.host().write("holdfast.env", """
                 HOLDFAST_VIP=%s

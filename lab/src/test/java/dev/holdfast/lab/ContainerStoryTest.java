@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Three hosts go through a pulled cable, a reboot and a heal. The README's container must tell it as the package does. */
+/**
+ * Takes three hosts through a pulled cable, a reboot and a quorum recovery. The README's container must produce the
+ * same notifications and history as the package.
+ */
 @EndToEnd
 @Tag("soak")
 @Execution(ExecutionMode.CONCURRENT)
@@ -41,7 +44,7 @@ class ContainerStoryTest {
 
     private final List<AlertReceiver.Message> messages = new CopyOnWriteArrayList<>();
 
-    /** The power switches of the hosts, and their command line. */
+    /** The operations that differ between the package and the container: power control and running a command. */
     private record Hosts(
             Consumer<Dockerd> shutDown,
             Consumer<List<Dockerd>> powerOff,
@@ -147,7 +150,7 @@ class ContainerStoryTest {
         hosts.powerOn().accept(List.of(lost.getLast()));
         awaitHealthy(cluster);
 
-        // A service that is lost with the hosts makes the heal worth it.
+        // Holdfast only recovers at once if a service is lost together with the hosts.
         Swarm.setAvailability(survivor, "c", "pause");
         Swarm.createWebService(survivor, "app", List.of());
         Await.until(
@@ -194,7 +197,7 @@ class ContainerStoryTest {
                         "c forced a new cluster",
                         "a is reachable again",
                         "b is reachable again");
-        // A force may come before any poll has seen the lost quorum.
+        // The forced recovery may happen before any poll has noticed the lost quorum.
         List<String> kinds = events.findValuesAsText("kind");
         assertThat(Collections.frequency(kinds, "quorum-back")).isEqualTo(Collections.frequency(kinds, "quorum-lost"));
         Matcher told = Pattern.compile("b is reachable again after (\\d+) min(?: (\\d+) s)?")
@@ -205,7 +208,7 @@ class ContainerStoryTest {
         assertThat(events.toString()).contains("c restarted Docker. Reason:", "c recovered the Swarm in ");
     }
 
-    /** Leaves out the notices of joins, whose number depends on the order of the starts. */
+    /** Returns the titles without the join notices, whose number depends on the order in which the agents start. */
     private List<String> titles() {
         return messages.stream()
                 .map(AlertReceiver.Message::title)

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** The container image on real engines, run by Compose with the shipped file and the commands of the how-to. */
+/** Tests the container image on real Docker daemons, using the shipped Compose file and the how-to's commands. */
 @EndToEnd
 @Tag("soak")
 @ResourceLock("engines")
@@ -28,7 +28,9 @@ class ContainerTest {
     private static final String AGENT = "agent.Main run";
     private static final String START = "To start Holdfast, run: sudo docker compose up -d";
 
-    /** Lab hosts share one file system, so the host's paths of the volumes change. Nothing else does. */
+    /**
+     * Installs the shipped Compose file. Only the volumes' host paths change, because lab hosts share one file system.
+     */
     private static void install(Dockerd engine) throws IOException {
         ContainerImage.load(engine);
         engine.host()
@@ -120,7 +122,7 @@ class ContainerTest {
         Dockerd b = engines.getLast();
 
         formCluster(lab, engines);
-        // No complaint: neither about rights nor about a start cache that does not fit.
+        // The log must not complain about missing privileges or an incompatible AOT cache.
         engines.forEach(
                 engine -> assertThat(log(engine)).doesNotContain(" ERROR ", "not permitted", "denied", "slower"));
 
@@ -128,7 +130,7 @@ class ContainerTest {
         String config = a.host().read(file);
         a.host().write(file, config + "\nholdfast.nonsense = 1");
         assertThat(a.dockerSucceeds("exec", "holdfast", "holdfast", "reload")).isFalse();
-        // The script's process stands for those that finish the work of a crashed agent.
+        // The script stands in for the helper processes that must outlive a crashed agent.
         a.host().write(file, config + """
 
                 holdfast.vrrp.scripts.child { command = ["/bin/sleep", "987"], interval = 1000s, timeout = 999s }

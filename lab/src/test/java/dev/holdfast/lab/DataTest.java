@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Services have local volumes, and the Swarm loses its quorum. */
+/** Tests that stateful services stay with their local volumes when the Swarm loses its quorum. */
 @EndToEnd
 @Tag("swarm-matrix")
 @Tag("soak")
@@ -59,9 +59,9 @@ class DataTest {
             trial.manager(2).host().link().restore();
             trial.agent(trial.manager(2)).restart();
             trial.cluster().awaitAllManagers(SwarmTrial.REUNION);
-            Await.until("db to run at home", SwarmTrial.RAFT, () -> runs(trial.manager(2), "db"));
+            Await.until("db to run on its original host", SwarmTrial.RAFT, () -> runs(trial.manager(2), "db"));
             Await.until(
-                    "its pin to go",
+                    "the temporary pin to be removed",
                     SwarmTrial.REUNION,
                     () -> spec(survivor, "db").matches("(?!.*(holdfast|==m2)).+"));
             assertThat(spec(survivor, "tied")).contains("node.hostname==m2");
@@ -157,13 +157,13 @@ class DataTest {
     }
 
     /**
-     * Swarm gives up a worker that finds the new leader late, and replaces its tasks although they run. An agent that is
-     * frozen stands for one that cannot react in time, as during its restart of Docker.
+     * If a worker finds the new leader late, Swarm marks it Down and replaces its tasks, although they are still
+     * running. Freezing the agent simulates one that cannot react in time, for example because it is restarting Docker.
      */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void startsNoSecondWriterOnWorkerThatSwarmHasGivenUp(boolean frozen, Lab lab, @TempDir Path data) throws Exception {
-        String name = "a worker finds the healer late" + (frozen ? ", whose agent is frozen" : "");
+        String name = "a worker finds the recovering manager late" + (frozen ? ", whose agent is frozen" : "");
         SwarmTrial.run(name, lab, Setup.of(2).withWorkers(1), trial -> {
             Dockerd survivor = trial.manager(1);
             AgentProcess agent = trial.agent(survivor);
@@ -180,7 +180,7 @@ class DataTest {
             if (frozen) {
                 agent.process().signalAll("STOP");
             }
-            Await.until("the worker to be given up", SwarmTrial.REUNION, () -> isListedAs(survivor, "w1", "down"));
+            Await.until("the worker to be marked Down", SwarmTrial.REUNION, () -> isListedAs(survivor, "w1", "down"));
             worker.host().exec("ip", "rule", "del", "ipproto", "tcp", "dport", "2377", "prohibit");
             Await.until("the worker to be back", SwarmTrial.REUNION, () -> isListedAs(survivor, "w1", "ready"));
             if (frozen) {
@@ -198,7 +198,7 @@ class DataTest {
         });
     }
 
-    /** One client exits on the survivor before the force, and the other is lost with the database. */
+    /** One client exits on the survivor before the forced recovery, and the other is lost with the database. */
     @Test
     void startsClientsThatUsedUpTheirAttemptsWhileDatabaseWasAway(Lab lab) throws Exception {
         SwarmTrial.run("clients run out of attempts without their database", lab, Setup.of(2), trial -> {
@@ -228,7 +228,7 @@ class DataTest {
                     SwarmTrial.REUNION,
                     () -> survivor.disruptiveActions().size() > 1);
             Await.until(
-                    "Swarm to give up both clients while db waits",
+                    "Swarm to stop restarting both clients while db waits",
                     SwarmTrial.REUNION,
                     () -> hasDbTask(survivor, "pending")
                             && clientStates(survivor).isEmpty());
@@ -317,7 +317,7 @@ class DataTest {
         others.forEach(other -> Swarm.setAvailability(manager, other.host().name(), "active"));
     }
 
-    /** The survivor's agent restarts meanwhile, so it knows only what it has saved. */
+    /** Cuts off m2. The survivor's agent is stopped meanwhile, so that it only knows what it has persisted. */
     private static void loseLeader(SwarmTrial trial) {
         AgentProcess agent = trial.agent(trial.manager(1));
         trial.agent(trial.manager(2)).close();

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The Debian package under a real systemd, on a Debian of the lab; its neighbour is an agent as everywhere else. */
+/**
+ * Tests the Debian package on a lab host that boots Debian with a real systemd. Where a test needs a second host, that
+ * host runs a plain agent process.
+ */
 @EndToEnd
 @Tag("soak")
 class DebianPackageTest {
@@ -25,7 +28,7 @@ class DebianPackageTest {
     private static final String UNIT = "holdfast.service";
     private static final String CONFIG = "/etc/holdfast/holdfast.conf";
     private static final String FILL_TMP = "mount -t tmpfs -o nr_inodes=1 tmpfs /tmp";
-    /** What a planned switch may cost on a busy machine; a take-over after a silence costs 3.2 s and more. */
+    /** The longest outage that a handover may cause on a busy machine. An unplanned failover takes at least 3.2 s. */
     private static final Duration PLANNED = Duration.ofMillis(1500);
 
     @TempDir
@@ -126,7 +129,7 @@ class DebianPackageTest {
 
         systemctl(debian, "start");
         Await.until(
-                "systemctl status to say what is next",
+                "systemctl status to show the next step",
                 SOON,
                 () -> debian.run("systemctl", "status", UNIT)
                         .out()
@@ -142,14 +145,14 @@ class DebianPackageTest {
                 .isEmpty();
     }
 
-    /** Everything that the hardening drop-in could be in the way of. */
+    /** Exercises every feature that the hardening drop-in could break. */
     @Test
     void runsConfiguredServiceWithHardening(Lab lab) throws IOException {
         Host a = lab.host("a");
         Debian debian = boot(a, lab);
         install(debian, first);
         harden(debian);
-        // As people have them from keepalived, with a log where they have logs.
+        // A typical keepalived notify script, which writes to a log under /var/log.
         debian.write("/etc/keepalived/notify.sh", """
                 #!/bin/bash
                 NODE="$2"
@@ -200,12 +203,13 @@ class DebianPackageTest {
                 () -> debian.run("cat", "/var/log/qube/kpld.log")
                         .out()
                         .contains(" - EVENT: INSTANCE NODE: VI_1 STATE: MASTER\n"));
-        // The timed-out script of another user is ended, its next run is another process.
+        // The agent must be able to kill a timed-out script that runs as another user.
         Await.until("the slow script to be killed", SOON, () -> journal(debian).contains("Script slow is DOWN"));
         assertThat(debian.run("cat", "/proc/sys/net/ipv4/conf/eth0/promote_secondaries")
                         .out())
                 .isEqualTo("1\n");
-        // Field 41 of proc(5)'s stat; the name before it may hold blanks.
+        // The scheduling policy is field 41 of stat in proc(5). Strip the first two fields, because the program name
+        // may contain spaces.
         String policies = debian.run(
                         "sh",
                         "-c",
@@ -218,7 +222,7 @@ class DebianPackageTest {
                         line -> assertThat(line).containsAnyOf("slow", "To create a cluster, run: sudo holdfast init"));
         // Only the agent can read the credential.
         systemctl(debian, "reload");
-        // The journal has a time for each line; another one in the line would only be in the way.
+        // The journal adds its own timestamps, so the agent must omit them.
         assertThat(journal(debian).lines()).anySatisfy(line -> assertThat(line).startsWith("(VI_1) Entering MASTER"));
     }
 
@@ -240,7 +244,7 @@ class DebianPackageTest {
         assertThat(debian.run("curl", "-s", "127.0.0.1:9651/metrics").out())
                 .containsPattern("code=\"configuration-rejected\".* 1");
         Await.until(
-                "the agent to refuse it too",
+                "the agent to reject it too",
                 SOON,
                 () -> journal(debian, "err").contains("keeping the previous configuration"));
         assertThat(a.holds(Router.VIP)).isTrue();
@@ -263,7 +267,7 @@ class DebianPackageTest {
         isStartedAgainWhateverEndsIt(debian);
         lab.awaitSoleOwner(a, Router.VIP, SOON);
 
-        // A configuration that can't be used is said once, and not tried again.
+        // An invalid configuration is reported once, and systemd does not retry the start.
         debian.write(CONFIG, "holdfast { no-such-key = 1 }\n");
         assertThat(debian.run("systemctl", "restart", UNIT).ok()).isFalse();
         await(debian, "ActiveState", "failed");
@@ -280,8 +284,8 @@ class DebianPackageTest {
             await(debian, "NRestarts", Integer.toString(restarts));
             await(debian, "ActiveState", "active");
         }
-        // Too little memory to start: status 1, more often than systemd usually allows a unit, which is five times in
-        // ten seconds.
+        // With too little memory, the agent exits with status 1. It must still be restarted beyond systemd's default
+        // limit of five starts in ten seconds.
         String dropIn = "/etc/systemd/system/holdfast.service.d/memory.conf";
         debian.write(
                 dropIn, "[Service]\nEnvironment=\"HOLDFAST_JAVA_OPTS=-Xms6m -Xmx6m -Xmn2500k -XX:SurvivorRatio=1\"\n");
@@ -329,7 +333,7 @@ class DebianPackageTest {
                 .isEmpty();
     }
 
-    /** Without a terminal, such a question ends the installation. */
+    /** Without a terminal, dpkg's prompt about a modified configuration file would abort the installation. */
     @Test
     void dpkgDoesNotPromptForEditedConfiguration(Lab lab) throws IOException {
         Debian debian = boot(lab.host("a"), lab);
@@ -363,7 +367,7 @@ class DebianPackageTest {
         assertThat(debian.property(UNIT, "ActiveState")).isEqualTo("inactive");
     }
 
-    /** Up to version 253, systemd needs room in /tmp for the sandbox. Debian 12 has 252. */
+    /** Up to version 253, systemd needs free space in /tmp to set up the sandbox. Debian 12 has version 252. */
     @Test
     void retriesStartThatFailedOnFullTmp(Lab lab) throws IOException {
         Debian debian = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
@@ -407,7 +411,10 @@ class DebianPackageTest {
         assertThat(a.holds(Router.VIP)).isTrue();
     }
 
-    /** Debian 13's systemd skips the start then, as if there were no configuration. */
+    /**
+     * If a directory that a drop-in names is missing, Debian 13's systemd skips the start, as if there were no
+     * configuration.
+     */
     @Test
     void upgradeWarnsAboutMissingFolderInDropIn(Lab lab) throws IOException {
         Host a = lab.host("a");
@@ -444,7 +451,7 @@ class DebianPackageTest {
         debian.run("ls", CONFIG, "/var/lib/holdfast").orThrow();
     }
 
-    /** Where nobody can take over, an upgrade must not have the address wait for it. */
+    /** If no other host can take over, an upgrade must not leave the VIP down for longer than a restart does. */
     @Test
     void upgradesOnlyHostAsFastAsRestart(Lab lab) throws IOException {
         Host a = lab.host("a");

@@ -8,14 +8,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** How many descriptors a running agent may have open: {@code ulimit -n}, changed from outside. */
+/** Changes the file descriptor limit ({@code ulimit -n}) of a running agent. */
 final class Descriptors {
     private static final int USUAL = 1024;
     private static final int STANDARD_STREAMS = 3;
 
     private Descriptors() {}
 
-    /** From now on it can open so many more and no others. */
+    /** Lowers the limit so that the agent can open only the given number of additional descriptors. */
     static void leave(AgentProcess agent, int more) {
         Set<Integer> open = open(agent);
         int limit = 0;
@@ -27,7 +27,10 @@ final class Descriptors {
         limit(agent, limit);
     }
 
-    /** From now on it can open none, even after it has closed one, such as a short connection to another agent. */
+    /**
+     * Prevents the agent from opening any descriptor, even after it has closed one, such as a short-lived connection to
+     * a peer.
+     */
     static void leaveNone(AgentProcess agent) {
         limit(agent, STANDARD_STREAMS);
     }
@@ -38,12 +41,12 @@ final class Descriptors {
     }
 
     private static void limit(AgentProcess agent, int limit) {
-        // The soft limit alone: it may be raised again.
+        // Only change the soft limit, so that it can be raised again.
         Command.run("prlimit", "--pid", Long.toString(agent.process().pid()), "--nofile=" + limit + ":")
                 .orThrow();
     }
 
-    /** The open ones by number. */
+    /** Returns the numbers of the open descriptors. */
     static Set<Integer> open(AgentProcess agent) {
         try (Stream<Path> open = Files.list(Path.of("/proc/" + agent.process().pid() + "/fd"))) {
             return open.map(path -> Integer.valueOf(path.getFileName().toString()))

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Real engines in the lab, without an agent: what the tests of healing count must be counted right. */
+/** Tests the lab's Docker daemons without an agent, to verify the counters that the self-healing tests rely on. */
 @EndToEnd
 class DockerLabTest {
     private static List<String> sorted(List<Swarm.Node> nodes, Function<Swarm.Node, String> part) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** What {@code holdfast doctor} finds on real hosts, and that the commands it prints restore it. */
+/** Tests what {@code holdfast doctor} finds on real hosts, and that the commands it prints fix the problems. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 @Order(3)
@@ -42,7 +42,7 @@ class DoctorTest {
                 host.directory().resolve("run").toString());
     }
 
-    /** The names in brackets at the ends of the findings' first lines. */
+    /** Returns the finding codes, which appear in brackets at the end of each finding's first line. */
     private static List<String> findings(Command.Output output) {
         return output.out()
                 .lines()
@@ -63,7 +63,9 @@ class DoctorTest {
         assertThat(output.exit()).isZero();
     }
 
-    /** Has the finding, runs the command below it, and is healthy then. */
+    /**
+     * Asserts that doctor reports the finding, runs the suggested commands, and asserts that the host is then healthy.
+     */
     private static void findsAndFixes(Host host, Path config, String finding) {
         Command.Output output = doctor(host, config);
         assertThat(findings(output)).as("%s%s", output.out(), output.err()).containsOnly(finding);
@@ -77,7 +79,7 @@ class DoctorTest {
                 .lines()
                 .takeWhile(line -> !line.startsWith("Not tested"))
                 .filter(line -> line.startsWith("    ") && !line.contains("holdfast doctor"))
-                // Advice in a sentence is no command, and these hosts have no Docker to start.
+                // Skip advice that is prose instead of a command. These hosts also have no Docker to start.
                 .filter(line -> !line.endsWith(".") && !line.contains("start docker"))
                 .map(line -> line.strip().replace(" && holdfast reload", ""))
                 .forEach(command -> host.exec("sh", "-c", command));
@@ -102,14 +104,17 @@ class DoctorTest {
         a.exec("ip", "link", "set", "eth0", "down");
         findsAndFixes(a, config, "interface-down");
 
-        // Somebody else's virtual router with the same id.
+        // An unrelated virtual router uses the same ID.
         String stranger = config(b, 100, "").replace(Router.VIP, "10.77.0.200");
         AgentProcess other = AgentProcess.start(b, stranger);
         other.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         findsAndFixes(a, config, "vrid-in-use");
     }
 
-    /** Multicast and unicast in both families, and the Swarm's ports. */
+    /**
+     * Starts an agent that needs every kind of traffic: multicast and unicast over IPv4 and IPv6, and the Swarm's
+     * ports.
+     */
     private static AgentProcess withAllTraffic(Host host, int priority, Host other) {
         Router.giveIpv6(host);
         // As in a Swarm, the kernel owns the port.
@@ -126,7 +131,7 @@ class DoctorTest {
                         common, other.address(), Router.ipv6(host), Router.ipv6(other))));
     }
 
-    /** Asks again if a busy agent has answered too late. */
+    /** Runs doctor until it reports exactly the expected packet loss, because a busy agent may respond too late. */
     private static Command.Output awaitLost(AgentProcess agent, String... expected) {
         List<Command.Output> outputs = new ArrayList<>();
         Await.untilEqual(
@@ -160,7 +165,8 @@ class DoctorTest {
         Host c = lab.host("c");
         AgentProcess agentA = withAllTraffic(a, 200, b);
         AgentProcess agentB = withAllTraffic(b, 100, a);
-        // It refuses nothing that the agents advertise, and it never speaks itself.
+        // This keepalived never advertises during the test. Its log shows whether doctor's probes disturb other
+        // routers.
         Keepalived bystander = Keepalived.start(
                 c,
                 new Router(Mode.V2_MULTICAST, 1, List.of(), 255_000)
@@ -233,7 +239,7 @@ class DoctorTest {
                 .contains("--add-port=9652/tcp", "ufw allow 9652/tcp");
     }
 
-    /** The lab has no radio, so the commands get a /sys that says what the kernel says of a Wi-Fi card. */
+    /** The lab has no Wi-Fi, so the commands run with a /sys that imitates a wireless interface. */
     @Test
     void initAndDoctorDetectWiFi(Lab lab) {
         Host a = lab.host("a");
@@ -247,7 +253,7 @@ class DoctorTest {
                 .contains("down-timer-adverts = 8");
     }
 
-    /** Nobody names them: they are known from the adverts and from each other. */
+    /** The configurations list no peers, so the agents must find each other through their advertisements. */
     @Test
     void comparesSettingsBetweenAgents(Lab lab) {
         Host a = lab.host("a");
@@ -263,9 +269,9 @@ class DoctorTest {
         Await.untilEqual("the finding", LIMIT, () -> findings(doctor(b, config)), List.of("duplicate-priority"));
         agentB.reload(config(b, 90, ""));
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        Await.until("nothing to complain about", LIMIT, () -> doctor(b, config).ok());
+        Await.until("doctor to find no problems", LIMIT, () -> doctor(b, config).ok());
 
-        // One of them got another version: neither obeys the other, and each says why.
+        // With different VRRP versions, each agent rejects the other's advertisements and reports why.
         agentB.reload(
                 config(b, 90, "holdfast.vrrp.instances." + Router.INSTANCE + " { version = 2, advert-interval = 1s }"));
         agentB.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
@@ -287,7 +293,7 @@ class DoctorTest {
         AgentProcess master = agents.getFirst();
         for (AgentProcess agent : agents) {
             Await.until(
-                    agent.host().name() + " to know all",
+                    agent.host().name() + " to list all hosts",
                     LIMIT,
                     () -> agent.command("status")
                                     .lines()
@@ -296,10 +302,10 @@ class DoctorTest {
                             == 3);
         }
         agents.get(1).process().kill();
-        Await.until("b to be missed", LIMIT, () -> master.command("status").contains("b is down"));
+        Await.until("b to be reported as down", LIMIT, () -> master.command("status").contains("b is down"));
         master.restart();
         Await.until(
-                "b to be missed still", LIMIT, () -> master.command("status").contains("b is down"));
+                "b to still be reported as down", LIMIT, () -> master.command("status").contains("b is down"));
         master.command("forget", "b");
         Await.until("b to be forgotten", LIMIT, () -> !master.command("status").contains("b is down"));
     }

@@ -7,7 +7,7 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Tests that make a lab: they need root and the tools that {@link Preflight} names. */
+/** Marks tests that create a lab. They need root and the tools that {@link Preflight} checks for. */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("e2e")

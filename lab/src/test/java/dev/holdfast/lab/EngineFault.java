@@ -10,9 +10,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The engine of the host that may heal answers late, or not at all. Needs proxies between agents and engines. */
+/**
+ * Scenarios in which Docker responds late or not at all on the host that could recover the Swarm. The trial needs
+ * {@link SwarmTrial.Setup#withProxies}.
+ */
 enum EngineFault implements SwarmTrial.Scenario {
-    /** The force has succeeded, and nobody says so: the agent finds out for itself. */
+    /** The force call succeeds but its response is lost, so the agent has to determine the result itself. */
     ANSWER_LOST("quorum lost, the answer to the force is lost") {
         @Override
         public void tell(SwarmTrial trial) {
@@ -32,7 +35,7 @@ enum EngineFault implements SwarmTrial.Scenario {
             backAgain(trial, 1);
         }
     },
-    /** Each answer takes three seconds more. */
+    /** Every response is delayed by three seconds. */
     SLOW("quorum lost, the engine answers 3 s late") {
         @Override
         public void tell(SwarmTrial trial) {
@@ -44,12 +47,12 @@ enum EngineFault implements SwarmTrial.Scenario {
             });
             Instant cut = Instant.now();
             lost(trial).forEach(engine -> engine.host().link().cut());
-            // The slow calls up to the force add up. We measured 56 s and 65 s.
+            // The delays of all calls before the forced recovery add up. We measured 56 s and 65 s.
             QuorumLoss.awaitHealed(trial, survivor(trial), cut, Duration.ofSeconds(80));
             backAgain(trial, 1);
         }
     },
-    /** Each third answer is lost, that to the force perhaps as well: there may be doubt, and never a second force. */
+    /** Every third response is lost, possibly including the one to the force call, which must never be repeated. */
     LOSING_SOME("quorum lost, each third answer of the engine is lost") {
         @Override
         public void tell(SwarmTrial trial) {
@@ -69,7 +72,7 @@ enum EngineFault implements SwarmTrial.Scenario {
             backAgain(trial, 1);
         }
     },
-    /** No answer at all while the others elect a leader: unknown is not leaderless. */
+    /** Docker does not respond while the others elect a leader. The agent must not mistake that for a lost quorum. */
     SILENT("leader's host cut, the engine of the next MASTER does not answer") {
         @Override
         public void tell(SwarmTrial trial) {
@@ -85,7 +88,7 @@ enum EngineFault implements SwarmTrial.Scenario {
             SwarmCluster.awaitLeader(trial.managersBut(List.of(leader)), SwarmTrial.RAFT);
             trial.took("leader", cut);
             Await.until(
-                    "the next one to be MASTER",
+                    "m2 to be MASTER",
                     SwarmTrial.SOON,
                     () -> trial.manager(2).host().holds(Router.VIP));
             trial.waitOutHold();

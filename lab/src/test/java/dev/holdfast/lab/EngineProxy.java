@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Stands between an agent and its engine: passes calls on, one a connection, and lets a test be slow with them, lose them,
- * or stop them on the way.
+ * A proxy between an agent and its Docker daemon, with which a test can delay, block or drop API calls. It forwards one
+ * call per connection.
  */
 final class EngineProxy implements AutoCloseable {
     private final ServerSocketChannel server;
@@ -26,28 +26,28 @@ final class EngineProxy implements AutoCloseable {
     private final List<SocketChannel> open = new CopyOnWriteArrayList<>();
     private volatile Meddler meddler = Meddler.NONE;
 
-    /** A call has no answer: the connection ends without one. */
+    /** Thrown by an interceptor to close the connection without a response. */
     static final class Lost extends Exception {
         private static final long serialVersionUID = 1L;
     }
 
-    /** What comes between; may take its time, or throw. */
+    /** Intercepts calls. Each method may block to delay the call, or throw to drop it. */
     interface Meddler {
         Meddler NONE = new Meddler() {};
 
-        /** The request is here and not yet at the engine. */
+        /** Called before the request is forwarded to Docker. */
         default void request(Call call) throws Lost, InterruptedException {}
 
-        /** The engine has answered and the agent does not know. */
+        /** Called after Docker has responded, and before the response is forwarded to the agent. */
         default void answer(Call call) throws Lost, InterruptedException {}
     }
 
     /**
-     * A call.
+     * A request to the Docker API.
      *
-     * @param method of HTTP
-     * @param path without what follows a question mark
-     * @param body for example JSON
+     * @param method the HTTP method
+     * @param path the path without the query string
+     * @param body the request body, which is usually JSON
      */
     record Call(String method, String path, String body) {
         boolean isForce() {
@@ -61,7 +61,7 @@ final class EngineProxy implements AutoCloseable {
         this.server = server;
     }
 
-    /** Starts one before an engine; ends with the lab. */
+    /** Starts a proxy in front of a Docker daemon. It is closed with the lab. */
     static EngineProxy before(Dockerd engine, Lab lab) {
         Path socket = engine.host().directory().resolve("proxy.sock");
         try {
@@ -77,12 +77,12 @@ final class EngineProxy implements AutoCloseable {
         }
     }
 
-    /** As an agent's {@code docker-host} wants it. */
+    /** Returns the URL for the agent's {@code docker-host} setting. */
     String url() {
         return "unix://" + socket;
     }
 
-    /** Has somebody come between from the next call on. */
+    /** Sets the interceptor for all subsequent calls. */
     void tamper(Meddler with) {
         meddler = with;
     }
@@ -94,7 +94,7 @@ final class EngineProxy implements AutoCloseable {
                 open.add(client);
                 Thread.ofPlatform().daemon().name("lab-proxy-call").start(() -> serve(client));
             } catch (IOException e) {
-                // Closed: the loop's condition ends it.
+                // The server was closed, which ends the loop.
             }
         }
     }
@@ -114,13 +114,13 @@ final class EngineProxy implements AutoCloseable {
             now.request(call);
             OutputStream out = Channels.newOutputStream(client);
             ByteArrayOutputStream answer = new ByteArrayOutputStream();
-            // The stream of events has no end to wait for.
+            // The event stream never ends, so it cannot be buffered.
             ask(alone(head), body, call.path().endsWith("/events") ? out : answer);
             now.answer(call);
             answer.writeTo(out);
             out.flush();
         } catch (IOException | Lost e) {
-            // The connection ends without an answer, as it does when a process between two others dies.
+            // Close the connection without a response, as a crashed proxy would.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -138,7 +138,7 @@ final class EngineProxy implements AutoCloseable {
         }
     }
 
-    /** One call a connection: the end of the answer is the end of the connection. */
+    /** Adds {@code Connection: close}, so that the end of the stream marks the end of the response. */
     private static String alone(String head) {
         return head.replaceAll("(?im)^connection:.*\r\n", "")
                 .replaceFirst("\r\n\r\n$", "\r\nConnection: close\r\n\r\n");
@@ -158,7 +158,7 @@ final class EngineProxy implements AutoCloseable {
         return head.toString(StandardCharsets.ISO_8859_1);
     }
 
-    /** As it was sent, chunks included, since that is how it is passed on. */
+    /** Reads the body without decoding its chunks, because it is forwarded unchanged. */
     private static byte[] body(String head, InputStream in) throws IOException {
         String lower = head.toLowerCase(java.util.Locale.ROOT);
         int length = lower.indexOf("\r\ncontent-length:");

@@ -75,8 +75,8 @@ class EntrypointTest {
                 pause() { setsid sh -c "kill -s STOP -- -$PPID; sleep $1; kill -s CONT -- -$PPID"; }
                 helper="touch $0.helper; timeout 15 sh -c 'while [ -e $0.helper ]; do sleep 0.05; done' && echo helper; touch $0.done"
                 """ + firstRun);
-        // A file that this JVM wrote can be "busy" (ETXTBSY): a process that another test starts inherits it for a
-        // moment.
+        // Executing a file that this JVM wrote can fail with ETXTBSY, because a process that another test starts
+        // briefly inherits the descriptor. Execute a copy instead.
         Command.run("install", script.toString(), folder.resolve("holdfast").toString())
                 .orThrow();
 

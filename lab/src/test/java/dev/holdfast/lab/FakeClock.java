@@ -12,16 +12,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A wall clock that one agent alone sees and that can be set while it runs, by libfaketime. CLOCK_REALTIME has no
- * namespaces, and the machine's own clock is nobody's to change. CLOCK_MONOTONIC stays the kernel's, as on a host whose
- * administrator or NTP daemon sets the clock.
+ * A wall clock that only one agent sees, and that can be set while the agent runs. It uses libfaketime, because
+ * CLOCK_REALTIME has no namespaces and tests must not change the machine's clock. CLOCK_MONOTONIC is unaffected, just
+ * as when an administrator or NTP sets the clock.
  */
 final class FakeClock {
     private static final String FILE = "clock";
 
     private FakeClock() {}
 
-    /** Where this machine has the library, if it is installed (package faketime). */
+    /** Returns the path of libfaketime, if the faketime package is installed. */
     static Optional<Path> library() {
         try (DirectoryStream<Path> architectures = Files.newDirectoryStream(Path.of("/usr/lib"), "*-linux-gnu")) {
             for (Path architecture : architectures) {
@@ -36,7 +36,7 @@ final class FakeClock {
         }
     }
 
-    /** For a host's agent; shows the right time at first. */
+    /** Returns the launch options that give a host's agent a fake clock, which initially shows the real time. */
     static LaunchOptions around(Host host) {
         set(host, Duration.ZERO);
         return new LaunchOptions(
@@ -47,14 +47,14 @@ final class FakeClock {
                         "FAKETIME_TIMESTAMP_FILE=" + host.directory().resolve(FILE),
                         "FAKETIME_NO_CACHE=1",
                         "FAKETIME_DONT_FAKE_MONOTONIC=1",
-                        // Otherwise timed waits of the JVM return at once, and again, and again.
+                        // Without this, the JVM's timed waits return immediately and spin.
                         "FAKETIME_FORCE_MONOTONIC_FIX=0"));
     }
 
-    /** Sets the clock of a host's agent so far from the right time; negative: into the past. */
+    /** Sets the offset of the agent's clock from the real time. A negative offset is in the past. */
     static void set(Host host, Duration offset) {
         try {
-            // Replaced in one step: the agent reads it at each look at the clock.
+            // Replace the file atomically, because libfaketime reads it whenever the agent reads the clock.
             Path next = host.write(FILE + ".new", "%+d\n".formatted(offset.toSeconds()));
             Files.move(
                     next,

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Set;
 
-/** What can befall the host that owns the addresses, or the one that waits for them. */
+/** The faults that can be injected into the MASTER or the BACKUP of a {@link RouterPair}. */
 enum Fault {
     KILLED {
         @Override
@@ -35,7 +35,7 @@ enum Fault {
             int firstSaid = printed(first);
             int secondSaid = printed(routers.second());
             first.process().signalAll("STOP");
-            // What keepalived has put there stays; Holdfast's addresses expire.
+            // keepalived's VIPs stay on the interface while it is frozen, whereas Holdfast's expire.
             Set<Rival> holders = first.isHoldfast() ? Set.of(routers.second()) : routers.both();
             routers.awaitHolders(holders);
             routers.assertHeldBy(holders, Duration.ofSeconds(10));
@@ -77,7 +77,7 @@ enum Fault {
             Rival second = routers.second();
             int said = printed(second);
             routers.first().host().link().cut();
-            // The first cannot know.
+            // The first router still has carrier, so it cannot detect the cut and keeps the VIPs.
             routers.awaitHolders(routers.both());
             Instant restored = routers.first().host().link().restore();
             if (second.isHoldfast()) {
@@ -88,7 +88,7 @@ enum Fault {
             return restored;
         }
     },
-    /** The second does not hear the first, but the first hears the second. */
+    /** The second router does not receive the first one's advertisements, but the opposite direction works. */
     ADVERTS_LOST_ON_THE_WAY {
         @Override
         Instant inject(RouterPair routers) {
@@ -107,13 +107,13 @@ enum Fault {
             return restored;
         }
     },
-    /** The first's own firewall keeps it from speaking. */
+    /** The first router's own firewall blocks its advertisements. */
     ADVERTS_REFUSED_BY_OWN_FIREWALL {
         @Override
         Instant inject(RouterPair routers) {
             int said = printed(routers.first());
             Firewall.drop(routers.first().host(), Firewall.Way.OUTPUT);
-            // It gives way to the one that is heard.
+            // It yields to the router whose advertisements get through.
             routers.awaitHolders(Set.of(routers.second()));
             for (String instance : RouterPair.INSTANCES) {
                 awaitLogged(
@@ -126,7 +126,7 @@ enum Fault {
             return restored;
         }
     },
-    /** The first hears nobody; a MASTER need not. */
+    /** The first router receives no advertisements, which must not affect a MASTER. */
     DEAF_OWNER {
         @Override
         Instant inject(RouterPair routers) {
@@ -184,7 +184,7 @@ enum Fault {
             return restored;
         }
     },
-    /** Somebody gives the one that waits what it must not have. */
+    /** An administrator adds the VIPs to the BACKUP. */
     ADDRESSES_ADDED_BY_HAND_WHERE_THEY_DO_NOT_BELONG {
         @Override
         Instant inject(RouterPair routers) {
@@ -219,7 +219,7 @@ enum Fault {
             for (Duration offset : new Duration[] {Duration.ofHours(-1), Duration.ofDays(1), Duration.ZERO}) {
                 FakeClock.set(routers.first().host(), offset);
                 assertThat(Duration.between(Instant.now(), timeOf(routers.first())))
-                        .as("the agent goes by the clock of the test")
+                        .as("the agent uses the fake clock")
                         .isBetween(offset.minusSeconds(20), offset.plusSeconds(5));
                 routers.assertStableSince(struck);
                 routers.assertUnmovedSince(struck, Duration.ZERO);
@@ -301,7 +301,7 @@ enum Fault {
                 host.restoreLink();
                 awaitLogged(routers.first(), said, "\\(VI_6\\) .*interface eth0: cannot open a raw socket: EMFILE");
                 routers.assertHeldBy(Set.of(routers.second()), RouterPair.LIFETIME);
-                // Nothing happens to the host from now on that could make the agent look again.
+                // No further link event occurs, so the agent has to retry by itself.
             } finally {
                 Descriptors.restore(agent);
             }
@@ -310,23 +310,23 @@ enum Fault {
     };
 
     /**
-     * Brings it about, checks who owns the addresses meanwhile and what is said, and mends it.
+     * Injects the fault, checks the VIPs' owners and the logs, and then repairs the fault.
      *
-     * @return when it was restored; from then on no two hosts may hold an address together for long
+     * @return the time of the repair, after which two hosts may only own the same VIP briefly
      */
     abstract Instant inject(RouterPair routers);
 
-    /** What the first one's agent needs for it. */
+    /** Returns the launch options that the first router's agent needs for this fault. */
     LaunchOptions surroundings(Host host) {
         return LaunchOptions.DEFAULT;
     }
 
-    /** Whether this machine has what it takes. */
+    /** Returns whether this machine has the tools that the fault needs. */
     boolean isPossible() {
         return true;
     }
 
-    /** Whether it can befall these two and says something about Holdfast. */
+    /** Returns whether the fault applies to this pair of programs and tests Holdfast's behavior. */
     boolean concerns(Program first, Program second) {
         boolean ours = first == Program.HOLDFAST && second == Program.HOLDFAST;
         return switch (this) {
@@ -336,7 +336,7 @@ enum Fault {
         };
     }
 
-    /** What time it is to an agent: it says so in its log. */
+    /** Returns the time on an agent's clock, by triggering a log line and reading its timestamp. */
     private static Instant timeOf(Rival rival) {
         int said = printed(rival);
         rival.agent().reload(rival.config());

@@ -15,16 +15,16 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every fault again and again, in another order in each round, one after the other to the same two hosts: what one fault
- * leaves behind is there when the next one comes.
+ * Injects all faults into the same two hosts, in a different order in each round, so that each fault meets whatever
+ * state the previous ones have left behind.
  */
 @EndToEnd
 @Tag("soak")
 class FaultsSoakTest {
-    /** How many rounds; one at first, for who runs the soak tests repeats them all. */
+    /** The property for the number of rounds. The default is one, because the soak script repeats the whole test. */
     private static final String ROUNDS = "holdfast.faults.rounds";
 
-    /** The seed of the first round, the next one has the next seed; with one round, to repeat a failure. */
+    /** The property for the first round's seed, which each round increments. Set it to reproduce a failure. */
     private static final String SEED = "holdfast.faults.seed";
 
     static Stream<Arguments> rounds() {
@@ -63,7 +63,7 @@ class FaultsSoakTest {
         routers.leave();
     }
 
-    /** All that any of the faults needs. */
+    /** Combines the launch options of all the faults. */
     private static LaunchOptions surroundings(Host host, List<Fault> faults) {
         List<String> wrapper = new ArrayList<>();
         List<String> environment = new ArrayList<>();

@@ -14,7 +14,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Each fault once: meanwhile and afterwards the right one owns the addresses, of both families, and says what was wrong. */
+/**
+ * Injects each fault once. During and after the fault, the right host must own the IPv4 and IPv6 VIPs, and the log must
+ * name the cause.
+ */
 @EndToEnd
 @Order(4)
 @Execution(ExecutionMode.CONCURRENT)
@@ -41,7 +44,7 @@ class FaultsTest {
         electsCorrectSoleHolder(fault, first, second, lab);
     }
 
-    @ParameterizedTest(name = "{0}: {1}, then {2} in its place, and {1} again")
+    @ParameterizedTest(name = "{0}: failover from {1} to {2} and back")
     @MethodSource("faults")
     void electsCorrectSoleHolder(Fault fault, Program first, Program second, Lab lab) {
         assumeTrue(fault.isPossible(), "the package faketime is missing");

@@ -2,17 +2,17 @@ package dev.holdfast.lab;
 
 import java.util.Locale;
 
-/** A host's own packet filter (nftables): VRRP of both families is dropped on the way in, on the way out, or both. */
+/** Uses nftables on a lab host to drop inbound or outbound VRRP packets, over both IPv4 and IPv6. */
 final class Firewall {
     private static final String TABLE = "lab_faults";
 
     private Firewall() {}
 
-    /** Which way VRRP does not pass; named as the kernel's hooks are. */
+    /** The direction in which VRRP is dropped. The names are those of the netfilter hooks. */
     enum Way {
-        /** What others say is not heard; the sender can't know. */
+        /** Drops received packets, which the sender cannot detect. */
         INPUT,
-        /** What the host says does not leave it; the kernel refuses to send it. */
+        /** Drops the host's own packets, so that sending fails with an error. */
         OUTPUT
     }
 
@@ -26,7 +26,7 @@ final class Firewall {
                         + "add rule inet %s %s meta l4proto 112 drop".formatted(TABLE, hook));
     }
 
-    /** Lets everything pass again. */
+    /** Removes all rules that {@link #drop} has added. */
     static void open(Host host) {
         host.exec("nft", "delete table inet " + TABLE);
     }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Containers that people start with their own flags, on real Docker. */
+/** Tests containers that users start with their own flags, on real Docker daemons. */
 @EndToEnd
 @Tag("soak")
 @Timeout(value = 25, unit = TimeUnit.MINUTES)
@@ -97,7 +97,7 @@ class HandMadeContainerTest {
         assertThat(lab.ownersOf(VIP)).containsExactly(old);
 
         old.link().cut();
-        Await.until("the take-over", Await.LIMIT, () -> engine.host().holds(VIP));
+        Await.until("the failover", Await.LIMIT, () -> engine.host().holds(VIP));
         on(engine, "docker rm -f holdfast; echo HOLDFAST_PRIORITY=7 >>holdfast.env; " + line);
         Await.until(
                 "the new agent",

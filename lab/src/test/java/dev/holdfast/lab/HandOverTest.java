@@ -17,17 +17,23 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Planned hand-overs, by TERM and by command, asked 1000 times a second; the successor is Holdfast or keepalived. */
+/**
+ * Tests handovers to Holdfast and to keepalived, triggered by SIGTERM or by the command, while a client probes the VIP
+ * 1000 times a second.
+ */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class HandOverTest {
     private static final int HIGH = 200;
     private static final int LOW = 100;
 
-    /** None on a quiet machine, which the bench shows; with the release before the take-over it was more than 500. */
+    /**
+     * The number of probes that may be lost. The benchmark shows none on an idle machine, whereas releasing the VIP
+     * before the successor took over lost more than 500.
+     */
     private static final int LOST = 20;
 
-    /** It is MASTER at once, and waits six seconds for a successor. */
+    /** A router that becomes MASTER immediately, and waits six seconds for a successor when it stops. */
     private static final Router SLOW_TO_LEAVE = new Router(Mode.V3_FAST, 255, List.of(), 3000);
 
     enum Program {
@@ -52,7 +58,7 @@ class HandOverTest {
         return all.stream();
     }
 
-    @ParameterizedTest(name = "{0}: by {1}, {2} follows")
+    @ParameterizedTest(name = "{0}: by {1}, {2} takes over")
     @MethodSource("handOvers")
     void losesAlmostNoProbes(Mode mode, Order order, Program successor, Lab lab) {
         Host a = lab.host("a");
@@ -81,7 +87,7 @@ class HandOverTest {
         awaitAnswersOf(b, probe);
         lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         Await.holdsFor("b holds the address", Duration.ofSeconds(1), () -> b.holds(Router.VIP));
-        assertThat(probe.lostSince(asked)).as("questions without an answer").isLessThanOrEqualTo(LOST);
+        assertThat(probe.lostSince(asked)).as("lost probes").isLessThanOrEqualTo(LOST);
         switch (order) {
             case TERM -> assertThat(master.process().awaitExit(LIMIT)).isZero();
             case COMMAND -> {
@@ -90,7 +96,7 @@ class HandOverTest {
                 master.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
                 // Longer than a preemption takes.
                 Await.holdsFor(
-                        "a obeys a lower priority",
+                        "a does not preempt",
                         Duration.ofMillis(4L * Router.tolerant(mode, HIGH).intervalMillis() + 500),
                         () -> master.vrrpState(Router.INSTANCE).equals("BACKUP"));
                 assertThat(master.log())

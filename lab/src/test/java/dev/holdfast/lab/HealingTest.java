@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Real Swarms that lose hosts: what must be healed is healed, and what must not be touched is not. */
+/** Takes hosts out of real Swarms, and checks that Holdfast recovers a lost quorum and leaves an intact one alone. */
 @EndToEnd
 @Order(1)
 @ResourceLock("engines")
@@ -44,12 +44,13 @@ class HealingTest {
         Swarm.ofManagers(engines);
         Swarm.createSecret(engineA, "password", "1234");
         engineA.docker("network", "create", "--driver", "overlay", "backend");
-        // One on each host, however long a host was away: replicas stay where they moved.
-        // A virtual address would need ip_vs, which not every kernel has.
+        // Use a global service, because Swarm does not move replicas back when a host returns. Use dnsrr, because a
+        // service's virtual IP needs ip_vs, which not every kernel has.
         Swarm.createWebService(
                 engineA, "web", List.of("--network", "backend", "--mode", "global", "--endpoint-mode", "dnsrr"));
         AgentProcess agentA = agent(engineA, 200, "");
-        // Right in form and wrong for this host, as after copying a configuration: healing must wait for a better one.
+        // This address is valid but belongs to another host, as if the configuration had been copied. The recovery must
+        // wait until it is corrected.
         AgentProcess agentB = agent(engineB, 100, "advertise-address = \"10.77.0.99\"");
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agentA.awaitSwarmState("HAS_LEADER", LIMIT);
@@ -63,7 +64,7 @@ class HealingTest {
         agentB.awaitSwarmState("NO_LEADER", LIMIT);
         agentB.awaitRefusal("advertise-address-not-local", LIMIT);
         assertThat(engineB.mutatingCalls()).isEqualTo(callsOfB);
-        // The one that is cut off has lost its leader as well, still holds the address, and nobody answers it.
+        // The isolated host has also lost its leader and still owns the VIP, but it cannot reach the witness.
         agentA.awaitSwarmState("NO_LEADER", LIMIT);
         agentA.awaitRefusal("witness-unreachable", LIMIT);
 
@@ -73,7 +74,7 @@ class HealingTest {
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);
         Await.untilEqual("b's secrets", LIMIT, () -> Swarm.secrets(engineB), List.of("password"));
         Await.untilEqual("b's services", LIMIT, () -> Swarm.services(engineB), List.of("web"));
-        // The agent shows the leader at once, and counts the force when it has checked the network.
+        // The agent reports the leader at once, but only counts the forced recovery after checking the network.
         Await.untilEqual("force calls the agent counted", LIMIT, agentB::forceCalls, 1L);
         assertThat(engineB.forceCalls()).as("force calls the engine received").isOne();
 
@@ -82,8 +83,8 @@ class HealingTest {
         assertThat(agentA.swarmStateIs("NO_LEADER")).isTrue();
         assertThat(agentA.status().toString()).contains("witness-unreachable");
 
-        // Back again it is MASTER at once, while its engine says "no leader" for up to 20 s: the moment for a second
-        // force.
+        // On its return, a is MASTER at once, while its Docker reports no leader for up to 20 s. This is when a faulty
+        // agent would force a second time.
         a.link().restore();
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Await.until(
@@ -95,11 +96,11 @@ class HealingTest {
                         == 2);
         agentA.awaitSwarmState("HAS_LEADER", LIMIT);
         assertThat(engineA.forceCalls() + engineB.forceCalls())
-                .as("force calls in all")
+                .as("total force calls")
                 .isOne();
         assertThat(engineA.mutatingCalls()).isEqualTo(callsOfA);
         Await.untilEqual("a's services", LIMIT, () -> Swarm.services(engineA), List.of("web"));
-        // A container on each host finds both tasks by name and reaches them.
+        // A container on each host must resolve both tasks by name, and reach them.
         String reachesBoth = """
         set -- $(nslookup -type=a web. | busybox awk '/^Name/ { found = 1 } found && /^Address/ { print $NF }')
         [ $# = 2 ] && ping -c 1 -W 2 "$1" && ping -c 1 -W 2 "$2"
@@ -113,9 +114,9 @@ class HealingTest {
                             .anyMatch(id -> engine.dockerSucceeds("exec", id, "sh", "-c", reachesBoth)));
         }
 
-        // The host that was away tells what the other one did.
+        // The returning host's history must include what the other host did.
         Await.until(
-                "the scenario on a",
+                "the history on a",
                 LIMIT,
                 () -> Stream.of("host-lost", "b forced a new cluster", "a is reachable again")
                         .allMatch(agentA.tryCommand("history").out()::contains));
@@ -130,7 +131,7 @@ class HealingTest {
         Dockerd first = engines.getFirst();
         Dockerd third = engines.getLast();
 
-        // On the way: what the third one is before it is a manager.
+        // Also check the third host's states before it becomes a manager.
         AgentProcess agentC = joined.add(hosts.get(2), SwarmStatesTest.config(hosts.get(2), 50, third.url(), ""));
         lab.awaitSoleOwner(hosts.get(2), Router.VIP, LIMIT);
         agentC.awaitSwarmState("INACTIVE", LIMIT);
@@ -165,7 +166,7 @@ class HealingTest {
         Dockerd second = engines.get(1);
         Await.until("b or c to lead", LIMIT, () -> Swarm.leads(second) || Swarm.leads(third));
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);
-        // Twice the hold: whoever wanted to force has had its time.
+        // Wait for twice the hold time, so that any agent that was going to force would have done so.
         Await.holdsFor(
                 "two managers with a leader, and no force",
                 Duration.ofSeconds(10),

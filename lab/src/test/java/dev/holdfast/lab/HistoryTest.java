@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A bad night on three hosts that init and join have set up. */
+/** Tests the event history through a series of failures, on three hosts that init and join have set up. */
 @EndToEnd
 @Tag("soak")
 class HistoryTest {
@@ -31,7 +31,7 @@ class HistoryTest {
 
     private static void awaitSameStory(List<AgentProcess> agents) {
         Await.untilEqual(
-                "different scenarios",
+                "the number of distinct histories",
                 SOON,
                 () -> agents.stream()
                         .map(agent -> agent.cluster().path("history"))
@@ -67,7 +67,7 @@ class HistoryTest {
                         "ended uncleanly",
                         "a is reachable again after");
 
-        // A host that is cut off takes the address, but no client sees that.
+        // An isolated host claims the VIP, but no client can see that, so it is not a failover.
         c.host().link().cut();
         awaitLines(b, "host-lost host-unreachable/c", 1);
         c.host().link().restore();

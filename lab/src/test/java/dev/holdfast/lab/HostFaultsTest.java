@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Whatever the host or the network does to it, the agent says what is wrong and goes on. */
+/** Tests that the agent reports faults of its host or network clearly, and keeps running where it can. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class HostFaultsTest {
@@ -83,16 +83,16 @@ class HostFaultsTest {
                 byte[] packet = new byte[random.nextInt(64)];
                 random.nextBytes(packet);
                 if (packet.length > 1 && random.nextBoolean()) {
-                    // Half of them get past the first checks, to reach the later ones.
+                    // Let half of the packets pass the first checks, so that they exercise the later ones.
                     packet[0] = 0x21;
                     packet[1] = 51;
                 }
                 raw.send(packet, random.nextInt(4) == 0 ? 64 : 255);
             }
         }
-        // Those with a virtual router id that nobody runs here belong to no instance.
+        // Packets with an unknown virtual router ID belong to no instance, and are counted separately.
         Await.until(
-                "refusals to be counted",
+                "rejections to be counted",
                 LIMIT,
                 () -> agent.metric("holdfast_vrrp_rejected_total")
                                 + agent.metric("holdfast_vrrp_unmatched_packets_total")
@@ -110,7 +110,7 @@ class HostFaultsTest {
         assertThat(agent.vrrpState(Router.INSTANCE)).isEqualTo("MASTER");
         assertThat(watch.ownerships()).hasSize(1);
         assertThat(agent.log().lines().count())
-                .as("refusals do not flood the log")
+                .as("rejections do not flood the log")
                 .isLessThan(300);
         assertThat(agent.log()).doesNotContain("1161");
     }
@@ -122,7 +122,7 @@ class HostFaultsTest {
         LabProcess unprivileged = a.start(
                 "unprivileged",
                 "setpriv",
-                // What it may do is read: a clone can be in a home that is closed to others.
+                // Keep read access, because the repository may be in a private home directory.
                 "--bounding-set=-all,+dac_read_search",
                 "--inh-caps=-all",
                 AgentProcess.executable().toString(),

@@ -9,7 +9,7 @@ import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Connections to an agent's HTTP address that are opened and never say anything. */
+/** Idle connections to an agent's HTTP port, which never send a request. */
 final class IdleClients implements AutoCloseable {
     private static final int HTTP_PORT = 9651;
 
@@ -30,12 +30,12 @@ final class IdleClients implements AutoCloseable {
         });
     }
 
-    /** Whether the agent has ended the connection that it accepted first. */
+    /** Returns whether the agent has closed the first connection. */
     boolean areCutOff() {
         try {
             return channels.getFirst().read(ByteBuffer.allocate(1)) < 0;
         } catch (IOException e) {
-            // Reset, which is an end as well.
+            // A reset also means that the agent has closed the connection.
             return true;
         }
     }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is shipped is what the documents say is shipped. */
+/** Checks that the built distribution works, and that its contents match the documentation. */
 @Tag("built")
 class ImageTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
@@ -113,7 +113,7 @@ class ImageTest {
         assertThat(text).doesNotContain(ROOT.toString());
     }
 
-    /** Unit tests run on a whole JDK, so only this shows a class that the image can't load. */
+    /** Unit tests run on a full JDK, so only this test detects a module that the shipped runtime lacks. */
     @Test
     void usesOnlyModulesInImage() throws IOException {
         List<String> jdeps = new ArrayList<>(List.of(
@@ -138,7 +138,7 @@ class ImageTest {
         assertThat(used).contains("java.base").isSubsetOf(shipped);
     }
 
-    /** The bill has the hashes of the files that Maven downloaded. */
+    /** The SBOM contains the hashes of the files that Maven downloaded. */
     @Test
     void thirdPartyJarsMatchPublishedHashes() throws Exception {
         Set<String> checked = new TreeSet<>(OURS);
@@ -158,7 +158,7 @@ class ImageTest {
         assertThat(checked).isEqualTo(jars());
     }
 
-    /** Debian's Java would bring 700 MB of them. */
+    /** A runtime that is built from Debian's JDK would otherwise include 700 MB of debug files. */
     @Test
     void containsNoDebugFiles() throws IOException {
         try (Stream<Path> files = Files.walk(IMAGE)) {
@@ -166,7 +166,7 @@ class ImageTest {
         }
     }
 
-    /** It needs parts of the JDK that nothing else does. */
+    /** Logback's XML configuration needs JDK modules that nothing else uses. */
     @Test
     @Tag("e2e")
     void honoursUsersLogbackXml() throws IOException {
@@ -206,11 +206,11 @@ class ImageTest {
                     Router.of(Router.Mode.V3_FAST, 200).holdfast(host),
                     new AgentProcess.LaunchOptions(
                             List.of(), List.of("HOLDFAST_JAVA_OPTS=-Xlog:class+load=info:file=" + loaded)));
-            // Not by the metrics, which the training run leaves out.
+            // Poll the state file instead of the metrics, whose classes the training run does not load.
             Await.until("MASTER", Await.LIMIT, () -> agent.stateFile().contains("VI_1 MASTER"));
             agent.close();
-            // A hidden class of a lambda or a switch has a slash in its name and is made anew, as the virtual machine
-            // sees fit.
+            // Ignore the hidden classes of lambdas and switches, which have a slash in their name, because the JVM may
+            // generate them again.
             List<String> named = Files.readAllLines(loaded).stream()
                     .filter(line -> line.contains(" source: ") && !line.contains("/0x"))
                     .toList();
@@ -253,11 +253,11 @@ class ImageTest {
         }
     }
 
-    /** systemd's own judgement of the unit: 10 is a program without any lock. */
+    /** Checks systemd's exposure score for the unit, on which 10 means no hardening at all. */
     @Test
     void hardenedUnitHasLowExposure(@TempDir Path folder) throws IOException {
-        // 3.3 of 10. It needs real time, compiled code, packet sockets, control groups, and to read a Docker under
-        // /home. Its scripts must see the processes of other users.
+        // The limit is 3.3. The agent needs real-time scheduling, JIT compilation, packet sockets, cgroups, and read
+        // access to Docker data under /home. Its scripts must see other users' processes.
         assumeTrue(
                 Command.run("sh", "-c", "command -v systemd-analyze").ok(),
                 "there is no systemd-analyze on this machine");

@@ -19,14 +19,17 @@ import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Counts the messages that a real HTTP receiver gets for typical incidents, with the set-up that init and join write. */
+/**
+ * Counts the notifications that a real HTTP receiver gets for typical incidents, with the configuration that init and
+ * join write.
+ */
 @EndToEnd
 @Tag("soak")
 class IncidentsTest {
     private static final Duration LIMIT = Duration.ofMinutes(5);
     private static final Duration OUTAGE = Duration.ofSeconds(70);
 
-    /** Longer than a retry, and than the hold of an error. */
+    /** Longer than a delivery retry, and longer than an error stays pending before it fires. */
     private static final Duration QUIET = Duration.ofSeconds(50);
 
     private static final String RESOLVED = "Resolved: ";
@@ -54,7 +57,7 @@ class IncidentsTest {
         assertThat(messages.getLast().text())
                 .contains("m1 is reachable again after")
                 .doesNotContain("failed over");
-        // The return of a manager may cause a real election, so only the time of the cut counts.
+        // A returning manager may cause a real election, so only check the history up to its return.
         String duringTheCut = history().split("host-back", -1)[0];
         assertThat(duringTheCut).containsOnlyOnce("host-lost").doesNotContain("quorum-lost");
     }
@@ -110,7 +113,7 @@ class IncidentsTest {
         SwarmCluster cluster = startSwarm(lab);
         List<Dockerd> lost = cluster.managers().subList(0, 2);
         Dockerd survivor = cluster.managers().getLast();
-        // Holdfast heals at once only if a service is lost with the hosts.
+        // Holdfast only recovers at once if a service is lost together with the hosts.
         Swarm.setAvailability(survivor, "m3", "pause");
         Swarm.createService(survivor, "app", 1);
         Await.until(
@@ -171,7 +174,7 @@ class IncidentsTest {
         assertQuiet(Duration.ofSeconds(15));
         agents.getFirst().command("address", "allow", Examples.ADDRESS);
         Await.holdsFor(
-                "a new address to be no error",
+                "a new service VIP is not reported as an error",
                 Duration.ofSeconds(5),
                 () -> agents.getFirst().tryCommand("status", "--check").ok());
         engines.forEach(Examples::composeDnsmasq);

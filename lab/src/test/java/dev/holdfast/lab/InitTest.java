@@ -13,7 +13,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** The first configuration on real hosts: what {@code holdfast init} finds there, and that no two hosts ever hold the address. */
+/** Tests what {@code holdfast init} detects on real hosts, and that it never leads to two owners of the VIP. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 @Order(3)
@@ -44,7 +44,7 @@ class InitTest {
         assertThat(init(a, Router.VIP).orThrow().out()).contains("holdfast join " + Router.VIP, "holdfast token");
         AgentProcess.start(a, a.read(FILE));
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        // init recognises an agent by this port, which opens late on a busy machine.
+        // init recognizes an agent by this port, which opens late on a busy machine.
         Await.until(
                 "the agents' port",
                 LIMIT,
@@ -55,7 +55,7 @@ class InitTest {
         assertRefused(init(a, Router.VIP), "--force");
         assertRefused(
                 init(a, Router.VIP, "--force"), "Holdfast is already running on this host and owns " + Router.VIP);
-        // For another address the usual id is taken.
+        // With a different VIP, init must notice that the default virtual router ID is taken.
         assertDone(init(b, "10.77.0.200"));
         assertThat(b.read(FILE)).contains("virtual-router-id = 52");
     }
@@ -126,7 +126,7 @@ class InitTest {
         engine.awaitReady();
         Swarm.ofManagers(List.of(engine));
         Host host = engine.host();
-        // A second network, on which the Swarm is not.
+        // Add a second network that the Swarm does not use.
         host.exec("ip", "link", "add", "lan", "up", "type", "veth", "peer", "name", "lan-peer");
         host.exec("ip", "link", "set", "lan-peer", "up");
         Await.until(

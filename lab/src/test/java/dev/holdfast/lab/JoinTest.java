@@ -22,7 +22,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Hosts become one cluster by the commands that a user types, and never make a second MASTER on the way. */
+/** Forms clusters with the commands that a user would type, and checks that no second MASTER appears on the way. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 @Order(3)
@@ -77,7 +77,9 @@ class JoinTest {
         }
     }
 
-    /** Four adverts take as long as a BACKUP waits. */
+    /**
+     * Asserts that the agents have never been MASTER, after four more advertisements, which outlast a BACKUP's timeout.
+     */
     private static void assertAlwaysBackup(AgentProcess... agents) {
         String received = "holdfast_vrrp_advertisements_received_total";
         double[] before =
@@ -115,7 +117,7 @@ class JoinTest {
         assertThat(wrong.err()).contains("wrong-token").hasLineCount(1);
         assertThat(second.exec("ls", "-A")).doesNotContain("holdfast");
 
-        // Hosts of the lab share the machine's name, as those from one image do.
+        // Lab hosts share the machine's host name, as do hosts that were cloned from one image.
         assertThat(join(second, Router.VIP, token).orThrow().out())
                 .startsWith("Joined the cluster as")
                 .contains("-2, with priority 90");
@@ -303,7 +305,7 @@ class JoinTest {
         });
         awaitProblems(List.of(), a, c);
 
-        // This time the original comes second, and has to get its place back.
+        // This time the original connects after its clone, and has to reclaim its membership.
         b.restart();
         awaitProblems(List.of(duplicateName(b, cloneOfB)), a, c);
         cloneOfB.terminate();
@@ -396,12 +398,12 @@ class JoinTest {
         c.command("forget", "a");
         awaitCluster(b, c);
 
-        // It was not gone after all.
+        // A forgotten host that comes back must become a member again.
         a.restart();
         awaitCluster(a, b, c);
         Await.until("one holder", LIMIT, () -> lab.ownersOf(Router.VIP).size() == 1);
 
-        // The first host's priorities still name both.
+        // The priorities in the first host's configuration still list both "c" and "never".
         c.terminate();
         a.command("forget", "never");
         Await.until(
@@ -478,7 +480,7 @@ class JoinTest {
         assertAlwaysBackup(b, c);
         assertThat(a.log()).containsOnlyOnce("Entering MASTER");
 
-        // Also after a restart, with nobody to ask.
+        // Signing must stay enabled after a restart, even if no peer is running.
         List.of(c, b, a).forEach(AgentProcess::terminate);
         a.restart();
         lab.awaitSoleOwner(first, Router.VIP, LIMIT);

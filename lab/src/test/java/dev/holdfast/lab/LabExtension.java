@@ -8,7 +8,10 @@ import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/** Gives each test a lab of its own, removes it whatever happens, and after a failure writes down how all hosts looked. */
+/**
+ * Gives each test its own lab, and always removes it afterward. If the test fails, the state of all hosts is first
+ * written to {@code target/lab-dumps}.
+ */
 final class LabExtension implements ParameterResolver, AfterEachCallback {
     private static final Namespace HERE = Namespace.create(LabExtension.class);
 
@@ -34,7 +37,7 @@ final class LabExtension implements ParameterResolver, AfterEachCallback {
                 Path file = folder.resolve(context.getRequiredTestClass().getSimpleName() + "."
                         + context.getRequiredTestMethod().getName() + "." + lab.id() + ".txt");
                 Files.writeString(file, context.getDisplayName() + "\n" + lab.dump());
-                System.err.println("How all hosts looked when \"" + context.getDisplayName() + "\" failed: "
+                System.err.println("State of all hosts when \"" + context.getDisplayName() + "\" failed: "
                         + file.toAbsolutePath());
             }
         }

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The lab itself, with keepalived against keepalived: what it measures of others must be true before we use it on us. */
+/** Tests the lab itself with two keepalived routers, so that its measurements of Holdfast can be trusted. */
 @EndToEnd
 class LabTest {
     private static final String VIP = "10.77.0.100";
@@ -61,9 +61,9 @@ class LabTest {
         assertThat(client.neighbor(VIP)).contains(b.mac());
         assertThat(lab.ownersOf(VIP)).containsExactly(a, b);
 
-        // How long it takes depends on the machine; that all who measure it tell the same does not.
+        // The failover time depends on the machine, but all instruments must agree with each other.
         Instant announced = Await.value(
-                "b to say where the address is",
+                "b to announce the VIP",
                 SOON,
                 () -> firstArp(sniffer, b, beforeCut).orElse(null));
         Instant lastAdvert = sniffer.lastAdvertOf(a).orElseThrow().at();
@@ -74,14 +74,14 @@ class LabTest {
         assertThat(probe.longestGapSince(beforeCut).length())
                 .as("nobody answers between the cut and b's announcement")
                 .isGreaterThanOrEqualTo(Duration.between(cut, announced));
-        assertThat(gap.from()).as("the last question that a answered").isBeforeOrEqualTo(cut);
-        assertThat(gap.to()).as("the first question that b answered").isBetween(announced, answered);
+        assertThat(gap.from()).as("the last probe that a answered").isBeforeOrEqualTo(cut);
+        assertThat(gap.to()).as("the first probe that b answered").isBetween(announced, answered);
 
         Instant restored = a.link().restore();
         lab.awaitSoleOwner(a, VIP, SOON);
         Duration overlap = watch.longestOverlapSince(restored);
         Instant heard = Await.value(
-                "an advert of a after mending",
+                "an advertisement from a after the repair",
                 SOON,
                 () -> sniffer.adverts().stream()
                         .filter(advert -> advert.source().equals(a.address())
@@ -113,7 +113,7 @@ class LabTest {
         Host a = lab.host("a");
         LabProcess process = a.start("sleeper", "sh", "-c", "sleep 1000 & sleep 1000");
         lab.close();
-        // It is dead; Java may hear of that a moment later.
+        // The process is dead, but the JVM may only notice a moment later.
         process.awaitExit(SOON);
         assertThat(lab.directory()).doesNotExist();
         try (var namespaces = Files.list(Path.of("/run/netns"))) {
@@ -127,7 +127,7 @@ class LabTest {
     void removesLeftoversOfDeadLabsOnly(Lab living) throws IOException {
         Host host = living.host("a");
         Path dead = Files.createDirectory(living.directory().resolveSibling("holdfast-lab-dead" + living.id()));
-        // A process id that lives, with a start time that is not its own: the id was used again.
+        // A live process ID with a different start time simulates an ID that has been reused.
         Files.writeString(dead.resolve("owner"), ProcessHandle.current().pid() + " 1 test\n");
         Lab.create().close();
         assertThat(dead).doesNotExist();

@@ -4,9 +4,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/** What can happen to the host that leads, while the other managers are a quorum: nobody may force. */
+/**
+ * Scenarios in which the leader fails while the other managers keep the quorum, so no agent may force a new cluster.
+ */
 enum LeaderLoss implements SwarmTrial.Scenario {
-    /** The network fails somewhere and tells nobody. */
+    /** The leader's link drops all traffic without losing carrier. */
     CUT("leader's host silently cut") {
         @Override
         void strike(SwarmTrial trial, Dockerd leader) {
@@ -18,7 +20,7 @@ enum LeaderLoss implements SwarmTrial.Scenario {
             leader.host().link().restore();
         }
     },
-    /** The engine dies; the host and its agent live on. */
+    /** Docker dies, while the host and its agent keep running. */
     KILLED("leader's engine killed") {
         @Override
         void strike(SwarmTrial trial, Dockerd leader) {
@@ -30,7 +32,7 @@ enum LeaderLoss implements SwarmTrial.Scenario {
             leader.restart(trial.lab());
         }
     },
-    /** The engine dies and is back within seconds. */
+    /** Docker dies, and is back within seconds. */
     RESTARTED("leader's engine restarted") {
         @Override
         void strike(SwarmTrial trial, Dockerd leader) {
@@ -40,7 +42,7 @@ enum LeaderLoss implements SwarmTrial.Scenario {
         @Override
         void undo(SwarmTrial trial, Dockerd leader) {}
     },
-    /** Engine and agent stand still and keep all their connections, as on a virtual machine that is suspended. */
+    /** Docker and the agent are frozen with their connections open, as on a suspended virtual machine. */
     PAUSED("leader's host paused for 60 s") {
         @Override
         void strike(SwarmTrial trial, Dockerd leader) {
@@ -70,7 +72,7 @@ enum LeaderLoss implements SwarmTrial.Scenario {
 
     abstract void undo(SwarmTrial trial, Dockerd leader);
 
-    /** How long it lasts at least. */
+    /** Returns the minimum duration of the fault. */
     Duration lasts() {
         return Duration.ZERO;
     }
@@ -81,7 +83,7 @@ enum LeaderLoss implements SwarmTrial.Scenario {
         trial.assertForces(0);
     }
 
-    /** Once: the others elect, nobody forces, and all are together again. */
+    /** Injects the fault once, waits for a new leader, repairs the fault, and waits for all managers to return. */
     void inject(SwarmTrial trial) {
         Dockerd leader = trial.cluster().awaitAllManagers(Await.LIMIT);
         List<Dockerd> others = trial.managersBut(List.of(leader));
@@ -100,9 +102,12 @@ enum LeaderLoss implements SwarmTrial.Scenario {
         trial.assertRecovered(undone);
     }
 
-    /** Who has just been elected may lose its role once more before it has taken the service in. */
+    /**
+     * Creates a service with retries, because a newly elected leader may lose its leadership before it stores the
+     * service.
+     */
     private static void makeMeanwhile(List<Dockerd> managers, String name) {
-        Await.until("a leader that takes " + name, Await.LIMIT, () -> {
+        Await.until("a leader to accept " + name, Await.LIMIT, () -> {
             Dockerd leader = SwarmCluster.awaitLeader(managers, Await.LIMIT);
             try {
                 Swarm.createService(leader, name, 1);

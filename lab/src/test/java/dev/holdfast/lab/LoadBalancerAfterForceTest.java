@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** A force cuts the load balancers of its engine off from the tasks on other nodes, until that engine restarts. */
+/**
+ * Tests the Docker restart that follows a forced recovery. Forcing a new cluster disconnects that node's load balancers
+ * from the tasks on other nodes, until its Docker restarts.
+ */
 @EndToEnd
 @Order(2)
 @Tag("swarm-matrix")
@@ -21,7 +24,7 @@ class LoadBalancerAfterForceTest {
 
     @Test
     void restartsDockerRightAfterForce(Lab lab) throws Exception {
-        SwarmTrial.run("a force with an ingress port", lab, Setup.of(2).withWorkers(1), trial -> {
+        SwarmTrial.run("a forced recovery with an ingress port", lab, Setup.of(2).withWorkers(1), trial -> {
             Dockerd survivor = trial.manager(1);
 
             startReloadedProxy(survivor);
@@ -56,7 +59,7 @@ class LoadBalancerAfterForceTest {
     @Tag("soak")
     void reportsFaultUntilRestartCommandIsConfigured(Lab lab) throws Exception {
         SwarmTrial.run(
-                "a force with an ingress port and no restart command",
+                "a forced recovery with an ingress port and no restart command",
                 lab,
                 Setup.of(2).withWorkers(1),
                 trial -> {
@@ -79,7 +82,7 @@ class LoadBalancerAfterForceTest {
     @Tag("soak")
     void managersThatReturnDuringRestartRejoin(Lab lab) throws Exception {
         SwarmTrial.run(
-                "managers return while the healed engine restarts",
+                "managers return while Docker restarts after a recovery",
                 lab,
                 Setup.of(3).withWorkers(1),
                 trial -> {
@@ -93,7 +96,7 @@ class LoadBalancerAfterForceTest {
                     lost.forEach(engine -> engine.host().link().restore());
                     trial.assertRecovered(back);
 
-                    // Docker 26 may leave the survivor out of the gossip, until another agent restarts its engine.
+                    // Docker 26 may leave the survivor out of the gossip, until another agent restarts its own Docker.
                     Await.untilEqual(
                             "nodes that gossip", RepairsTest.REPAIR, () -> RepairsTest.gossipPeers(survivor), 4);
                     trial.took("gossip", back);
@@ -134,7 +137,7 @@ class LoadBalancerAfterForceTest {
     @Test
     @Tag("soak")
     void reportsFailedRestartAndKeepsSwarmHealed(Lab lab) throws Exception {
-        SwarmTrial.run("the restart after a force fails", lab, Setup.of(2).withWorkers(1), trial -> {
+        SwarmTrial.run("the restart after a forced recovery fails", lab, Setup.of(2).withWorkers(1), trial -> {
             Dockerd survivor = trial.manager(1);
             trial.configure(survivor, "heal.restart-docker = [\"/bin/false\"]");
             loseTheOtherManager(trial);
@@ -145,12 +148,15 @@ class LoadBalancerAfterForceTest {
         });
     }
 
-    /** An engine has one second to leave the gossip. If it is too slow, the old gossip keeps port 7946, and no new one can start. */
+    /**
+     * Docker allows itself one second to leave the gossip. If that takes longer, the old instance keeps port 7946, and
+     * no new one can start.
+     */
     @Test
     @Tag("soak")
     void restoresGossipIfDockerLeavesItTooSlowly(Lab lab) throws Exception {
         SwarmTrial.run(
-                "the engine is too slow to leave the gossip in a force",
+                "Docker leaves the gossip too slowly in a forced recovery",
                 lab,
                 Setup.of(2).withWorkers(1).withClient(),
                 trial -> {
@@ -171,7 +177,10 @@ class LoadBalancerAfterForceTest {
                 });
     }
 
-    /** After any signal the engine takes it for a container that was stopped by hand. */
+    /**
+     * Starts a container and sends it SIGHUP. After any {@code docker kill}, Docker treats a container as manually
+     * stopped, so it does not start it again after a restart of the daemon.
+     */
     private static void startReloadedProxy(Dockerd engine) {
         engine.docker(
                 "run",
@@ -210,13 +219,17 @@ class LoadBalancerAfterForceTest {
         trial.took("reached", start);
     }
 
-    /** An old task may still have the load balancer in its ARP cache. */
+    /**
+     * Replaces the task, because the old one could hide the fault by still having the load balancer in its ARP cache.
+     */
     private static void replaceTask(Dockerd manager) {
         Await.until("a leader", SwarmTrial.RAFT, () -> manager.dockerSucceeds("node", "ls"));
         manager.docker("service", "update", "--quiet", "--no-resolve-image", "--force", "page");
     }
 
-    /** A ping takes the way of a forwarded connection, and needs no ip_vs. */
+    /**
+     * Pings the task from the ingress namespace, which follows the path of a forwarded connection but needs no ip_vs.
+     */
     private static boolean reachesWorker(Dockerd engine) {
         for (JsonNode task : engine.get("/tasks")) {
             String address =

@@ -28,8 +28,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * An agent that has the token, makes itself a member, and lies in every way that the channel knows:
- * that it is beside the leader, with the newest copy and all MASTER's rights; that nobody else belongs to the Swarm.
+ * A malicious agent that has the token, adds itself as a member, and lies in every kind of peer message. It claims to
+ * be MASTER, to see a leader and to have the newest Swarm state, and that no other node belongs to the Swarm.
  */
 final class LyingAgent {
     static final String EVIL = "<img src=x onerror=window.evil=1>";
@@ -64,7 +64,7 @@ final class LyingAgent {
         this.managers = managers;
     }
 
-    /** Starts one on a host; it lies until the lab ends. */
+    /** Starts a lying agent on a host, where it runs until the lab is closed. */
     static void start(Host host, String secret, List<Host> others, String cluster, List<String> managers) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -80,7 +80,9 @@ final class LyingAgent {
         host.start("liar", command.toArray(String[]::new));
     }
 
-    /** Its arguments: the secret, the addresses of the others, the cluster's id and the ids of its managers. */
+    /**
+     * Runs the agent. The arguments are the secret, the other hosts' addresses, the Swarm's ID and its managers' IDs.
+     */
     public static void main(String[] arguments) throws Exception {
         LyingAgent liar = new LyingAgent(arguments[2], Arrays.asList(arguments).subList(3, arguments.length));
         PeerChannel channel = new PeerChannel(

@@ -11,14 +11,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Three managers and a worker with a task, an agent on each, and one agent more, which lies. */
+/** Tests how much harm a {@link LyingAgent} can do to a Swarm of three managers and a worker. */
 @EndToEnd
 @Tag("attack")
 @Order(2)
 @ResourceLock("engines")
 class LyingAgentTest {
     private static final Duration SOON = Duration.ofSeconds(30);
-    /** As long as an agent watches before it has a node leave its Swarm: two minutes. */
+    /** Longer than the two minutes that an agent waits before it takes its node out of the Swarm. */
     private static final Duration LONG_ENOUGH_TO_LEAVE = Duration.ofSeconds(130);
 
     private static final String SECRET = "a secret that the liar has as well";
@@ -60,7 +60,7 @@ class LyingAgentTest {
         Host liar = lab.host("liar");
         List<Host> honest = SwarmCluster.hosts(cluster.engines());
         List<Host> all = Stream.concat(honest.stream(), Stream.of(liar)).toList();
-        // The last manager has the highest priority, and so the address.
+        // The last manager has the highest priority, so it owns the VIP.
         List<AgentProcess> agents = cluster.engines().stream()
                 .map(engine ->
                         AgentProcess.start(engine.host(), config(engine, priority(cluster, engine), SECRET, all)))
@@ -86,7 +86,7 @@ class LyingAgentTest {
                 SOON,
                 () -> master.command("status", "localhost").contains("liar"));
         Await.holdsFor(
-                "nobody to leave, nothing to be forced, and the task to run",
+                "no node leaves, no agent forces, and the task keeps running",
                 LONG_ENOUGH_TO_LEAVE,
                 () -> cluster.engines().stream()
                                 .map(Dockerd::mutatingCalls)
@@ -111,9 +111,10 @@ class LyingAgentTest {
     }
 
     /**
-     * A worker dials a random manager, lost ones included, after a backoff of up to 8 s. If it misses the new leader for
-     * 30 s, Swarm replaces its tasks, with or without a liar. {@link DataTest} covers that case. Before the force,
-     * this redirect would make the worker's agent report that the lost managers answer.
+     * Redirects the worker's Swarm connections to one manager. Otherwise, a worker dials a random manager, lost ones
+     * included, after a backoff of up to 8 s. If it misses the new leader for 30 s, Swarm replaces its tasks, with or
+     * without a liar. {@link DataTest} covers that case. Only call this after the forced recovery, because the redirect
+     * would make the worker's agent report that the lost managers respond.
      */
     private static void dialOnly(Dockerd manager, Dockerd worker) {
         worker.host().exec("nft", """
@@ -133,7 +134,7 @@ class LyingAgentTest {
         return worker.docker("ps", "-q", "--filter", "label=com.docker.swarm.service.name=on-worker");
     }
 
-    /** What an operator does about a liar: another secret for all others. */
+    /** Locks the liar out as an operator would, by giving the honest agents a new secret. */
     private static void reload(SwarmCluster cluster, List<Dockerd> some, List<AgentProcess> agents, List<Host> honest) {
         for (Dockerd engine : some) {
             agents.get(cluster.engines().indexOf(engine))

@@ -11,20 +11,24 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 
-/** One of three managers can't take part any more, while the others lead: its agent has it leave the Swarm and join again. */
+/**
+ * Scenarios in which one of three managers can no longer take part, while the others keep the quorum. Its agent must
+ * make it leave the Swarm and join again.
+ */
 enum ManagerFault implements SwarmTrial.Scenario {
-    /** As after months without power. */
+    /** The node's certificate has expired, as after months without power. */
     EXPIRED("one manager's certificate has expired") {
         @Override
         void breakNode(SwarmTrial trial, Dockerd engine) {
             NodeCertificate certificate = NodeCertificate.of(engine);
-            // Whoever does not know the new authority joins nobody that has it.
+            // The agent only rejoins a Swarm whose certificate authority it knows, so wait until it has saved the new
+            // one.
             certificate.awaitKnown(engine.host().directory().resolve("state/memory.json"));
             engine.kill();
             certificate.expire();
         }
     },
-    /** As after another lease of DHCP. */
+    /** The host has a new IP address, as after a new DHCP lease. */
     MOVED("one manager has a new address") {
         @Override
         void breakNode(SwarmTrial trial, Dockerd engine) {
@@ -36,7 +40,7 @@ enum ManagerFault implements SwarmTrial.Scenario {
             return "NO_LEADER";
         }
     },
-    /** As after a bad block of an SD card. */
+    /** The Raft log is corrupt, as after a bad block on an SD card. */
     DAMAGED("one manager's raft log is damaged") {
         @Override
         void breakNode(SwarmTrial trial, Dockerd engine) throws IOException {
@@ -52,7 +56,8 @@ enum ManagerFault implements SwarmTrial.Scenario {
             }
         }
 
-        // Changes what the first long record says, but no length: behind each length (8 bytes) is a record.
+        // Corrupts the payload of the first long record and leaves the framing intact. Each record follows an 8-byte
+        // length.
         private static void damage(ByteBuffer log) {
             int at = 0;
             while (log.getInt(at) < 100) {
@@ -62,7 +67,10 @@ enum ManagerFault implements SwarmTrial.Scenario {
         }
     };
 
-    /** Up to five minutes in which it may come back by itself, half a minute until its old entry has left raft, and the joins. */
+    /**
+     * Allows five minutes in which the node may recover by itself, half a minute for Raft to remove its old entry, and
+     * the time to join again.
+     */
     private static final Duration CURED = Duration.ofMinutes(10);
 
     final String text;
@@ -73,7 +81,7 @@ enum ManagerFault implements SwarmTrial.Scenario {
 
     abstract void breakNode(SwarmTrial trial, Dockerd engine) throws IOException;
 
-    /** What its agent sees then. */
+    /** Returns the Swarm state that the agent reports for the broken node. */
     String state() {
         return "BROKEN";
     }
@@ -86,7 +94,7 @@ enum ManagerFault implements SwarmTrial.Scenario {
         trial.agent(engine).awaitSwarmState(state(), SwarmTrial.RAFT);
         Instant sick = Instant.now();
         trial.cluster().awaitAllManagers(CURED);
-        trial.took("cured", sick);
+        trial.took("repaired", sick);
         trial.assertForces(0);
         trial.assertKept(engine);
     }

@@ -14,12 +14,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Up to thirty agents share sixty addresses. Each address is an instance on every host, which is the most expensive way. It prints what that costs. */
+/**
+ * Runs up to thirty agents with sixty VIPs, and prints the cost. Each VIP is a separate instance on every host, which
+ * is the most expensive configuration.
+ */
 @EndToEnd
 @Tag("soak")
 @Isolated
 class ManyAgentsTest {
-    /** Each talks to all others, and here they share one machine: two cores can't carry thirty. Above twelve, the status is brief. */
+    /**
+     * The agents form a full mesh on one machine, and two cores cannot run thirty. There are always more than twelve,
+     * because that is where the status switches to its brief form.
+     */
     private static final int AGENTS = Math.clamp(8L * Runtime.getRuntime().availableProcessors(), 16, 30);
 
     private static final int ADDRESSES = 60;
@@ -50,7 +56,7 @@ class ManyAgentsTest {
                             .path("problems")
                             .toString(),
                     "[]");
-            // On a host that nobody has asked for the whole cluster.
+            // Measure an agent that has not been asked for the status of the whole cluster.
             ProcessHandle idle = ProcessHandle.of(agents.get(1).process().pid()).orElseThrow();
             Duration before = idle.info().totalCpuDuration().orElseThrow();
             SwarmTrial.pass(MEASURED);

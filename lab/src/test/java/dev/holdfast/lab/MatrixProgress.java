@@ -24,7 +24,7 @@ final class MatrixProgress implements ExecutionCondition, TestWatcher {
     @Override
     public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
         if (file().isEmpty() || context.getTestMethod().isEmpty()) {
-            return ConditionEvaluationResult.enabled("no trial of the matrix");
+            return ConditionEvaluationResult.enabled("not part of the matrix");
         }
         if (hasLine(file().get(), context)) {
             return ConditionEvaluationResult.disabled("ran in an earlier part");

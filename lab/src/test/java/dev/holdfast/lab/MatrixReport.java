@@ -18,11 +18,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The table of what came of the trials, as JSON and as Markdown for the documentation. It is written anew after each trial
- * and goes on where an earlier run stopped, but only if the system property says where to.
+ * Writes the results of the Swarm trials as JSON, and as a Markdown table for the documentation. Both files are
+ * rewritten after each trial, and keep the results of earlier runs. Nothing is written unless {@link #PATH} is set.
  */
 final class MatrixReport {
-    /** The path of both files without {@code .json} and {@code .md}. */
+    /** The system property with the path of both files, without {@code .json} or {@code .md}. */
     static final String PATH = "holdfast.swarm.matrix";
 
     private static final ObjectMapper JSON = new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
@@ -34,17 +34,17 @@ final class MatrixReport {
     private MatrixReport() {}
 
     /**
-     * One trial.
+     * The result of one trial.
      *
-     * @param trial what was done
-     * @param result {@code ok}, or what was wrong
-     * @param forces how many force calls the engines received
-     * @param leaders who leads afterwards
+     * @param trial the name of the trial
+     * @param result {@code ok}, or the failure message
+     * @param forces how many force calls the Docker daemons received
+     * @param leaders the hosts that are leaders at the end
      * @param managersAfter how many managers the leader can reach
-     * @param kept {@code all}, or what is missing of what had been made before
-     * @param seconds how long things took, in the order they happened
-     * @param without how many seconds a client went without its page
-     * @param remarks what else is worth knowing
+     * @param kept {@code all}, or the Swarm objects that were lost
+     * @param seconds the duration of each phase, in chronological order
+     * @param without for how many seconds the client could not load its page
+     * @param remarks any other observations
      */
     record Line(
             String trial,

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** What lies in deploy/ for Prometheus and Grafana, with a real Prometheus and real agents. */
+/** Tests the Prometheus rules and the Grafana dashboard in deploy/, with a real Prometheus and real agents. */
 @Tag("prometheus")
 @Execution(ExecutionMode.CONCURRENT)
 class MonitoringTest {
@@ -68,7 +68,10 @@ class MonitoringTest {
         assertThat(promtool("test", "rules", file.toString())).contains("SUCCESS");
     }
 
-    /** The tests of the rules compute hours of samples, which takes over half a minute on a busy machine. */
+    /**
+     * Runs promtool with a long timeout. The rule tests compute hours of samples, which takes over half a minute on a
+     * busy machine.
+     */
     private static String promtool(String... arguments) {
         return Command.run(
                         Duration.ofMinutes(5),
@@ -79,8 +82,8 @@ class MonitoringTest {
     }
 
     /**
-     * The rules as they are, but for patience: nobody is to wait for minutes here, nor is what this test does to
-     * the instance to count as flapping.
+     * Shortens the rules' durations and ranges, so that alerts fire within seconds, and the test's own failovers do not
+     * count as flapping.
      */
     private static String impatient(String rules) {
         return rules.replaceAll("for: \\S+", "for: 2s").replaceAll("\\[(2|10)m]", "[5s]");
@@ -126,7 +129,7 @@ class MonitoringTest {
                 LIMIT,
                 () -> queriesWithoutData(prometheus).isEmpty());
 
-        // The MASTER is cut off: one is left alone, and it knows.
+        // Isolate the MASTER, which leaves the other host without a BACKUP.
         a.link().cut();
         prometheus.awaitFiring(LIMIT, "HoldfastAgentDown", "HoldfastNoBackup");
         Await.untilEqual(
@@ -137,14 +140,14 @@ class MonitoringTest {
         a.link().restore();
         prometheus.awaitOnly(LIMIT);
 
-        // They don't hear each other.
+        // Block advertisements, so that both hosts become MASTER.
         Firewall.drop(b, Firewall.Way.INPUT);
         prometheus.awaitFiring(LIMIT, "HoldfastTwoMasters");
         Firewall.open(b);
         agentB.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
-        Await.until("the two to be one again", LIMIT, () -> !prometheus.firing().contains("HoldfastTwoMasters"));
+        Await.until("the two-MASTERs alert to resolve", LIMIT, () -> !prometheus.firing().contains("HoldfastTwoMasters"));
 
-        // What both depend on fails on both.
+        // Fail the health check on both hosts.
         Files.delete(healthyA);
         Files.delete(healthyB);
         prometheus.awaitFiring(LIMIT, "HoldfastNoMaster");

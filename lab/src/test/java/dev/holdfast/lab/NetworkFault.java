@@ -6,9 +6,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/** Networks that are neither whole nor cut, around the host of the leader and MASTER, {@code m1}. */
+/** Scenarios with partial network failures around {@code m1}, which is both the leader and the MASTER. */
 enum NetworkFault implements SwarmTrial.Scenario {
-    /** What it says is lost; it hears the others, and so goes on being MASTER, as another one does as well. */
+    /** All packets from m1 are dropped. It stays MASTER, while another host becomes MASTER too. */
     MUTE("leader's host is not heard") {
         @Override
         public void tell(SwarmTrial trial) {
@@ -30,7 +30,10 @@ enum NetworkFault implements SwarmTrial.Scenario {
             trial.assertForces(quorumLeft ? 0 : 1);
         }
     },
-    /** What others say is lost; they hear its adverts, so nobody else is MASTER, and it can't know how they are. */
+    /**
+     * All packets to m1 are dropped. The others still receive its advertisements, so none of them becomes MASTER, but
+     * m1 cannot tell whether they are alive.
+     */
     DEAF("leader's host hears nothing") {
         @Override
         public void tell(SwarmTrial trial) {
@@ -49,14 +52,14 @@ enum NetworkFault implements SwarmTrial.Scenario {
             trial.assertForces(0);
         }
     },
-    /** A bridge or a VPN on its host takes the routes to the other managers, but not the one to the gateway. */
+    /** A bridge or VPN on m1 captures the routes to the other managers, but not the route to the gateway. */
     DIVERTED("leader's host routes the others into a bridge") {
         @Override
         public void tell(SwarmTrial trial) {
             Dockerd leader = trial.manager(1);
             Host host = leader.host();
             host.exec("ip", "link", "add", "overlap", "up", "type", "bridge");
-            // Its network contains the others' addresses, so ARP may ask there too.
+            // The bridge's subnet contains the other managers' addresses, so ARP requests may go there too.
             host.exec("ip", "address", "add", "10.77.9.1/20", "dev", "overlap");
             for (Dockerd other : trial.managersBut(List.of(leader))) {
                 host.exec("ip", "route", "add", other.host().address(), "dev", "overlap");
@@ -69,7 +72,9 @@ enum NetworkFault implements SwarmTrial.Scenario {
             trial.assertForces(0);
         }
     },
-    /** Its prefix is too long, so it sends to the others through the gateway, which answers but does not forward. */
+    /**
+     * The prefix of m1 is too long, so it sends to the others through the gateway, which responds but does not forward.
+     */
     WRONG_PREFIX("leader's host takes the others for remote") {
         @Override
         public void tell(SwarmTrial trial) {
@@ -77,7 +82,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
             Host host = leader.host();
             String gateway = trial.cluster().gateway().address();
             trial.cluster().gateway().exec("sysctl", "-qw", "net.ipv4.ip_forward=0");
-            // The virtual address's own /24 would hide the fault.
+            // The VIP's own /24 route would hide the fault.
             trial.cluster()
                     .engines()
                     .forEach(engine -> trial.agent(engine)
@@ -101,7 +106,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
             host.exec("ip", "route", "replace", "default", "via", gateway, "dev", card, "onlink");
         }
     },
-    /** It has wrong MAC addresses for the others. They answer its ARP requests, but the gateway answers first. */
+    /** m1 has wrong MAC addresses for the others. They answer its ARP requests, but the gateway answers first. */
     PROXY_ARP("leader's host has wrong ARP entries, and the gateway has proxy ARP") {
         @Override
         public void tell(SwarmTrial trial) {
@@ -112,13 +117,13 @@ enum NetworkFault implements SwarmTrial.Scenario {
             String asker = "{ %s, %s }".formatted(host.address(), Router.VIP);
             for (Host other : others) {
                 host.exec("ip", "neigh", "replace", other.address(), "lladdr", "02:00:00:00:00:99", "dev", "eth0");
-                // It ignores the first few requests of each second, so that its answer comes late.
+                // Drop the first few requests of each second, so that the real answer comes late.
                 other.exec(
                         "nft",
                         "add table arp late { chain in { type filter hook input priority 0; arp saddr ip %s arp daddr ip %s limit rate 5/second drop; }; }"
                                 .formatted(asker, other.address()));
             }
-            // The gateway answers only this host for the others.
+            // Limit the gateway's proxy ARP to requests from m1.
             gateway.exec(
                     "nft",
                     "add table arp one { chain in { type filter hook input priority 0; arp saddr ip != %s arp daddr ip != %s drop; }; }"
@@ -156,7 +161,8 @@ enum NetworkFault implements SwarmTrial.Scenario {
                 SwarmTrial.pass(EACH);
             }
             restored(trial);
-            // Of two managers the one that stays may take the other for dead, once; three never lose their quorum.
+            // With two managers, the stable one may conclude once that the other is lost. Three managers never lose
+            // their quorum.
             long most = trial.managers().size() > 2 ? 0 : 1;
             assertThat(trial.cluster().forceCalls())
                     .as("force calls that engines received")
@@ -175,8 +181,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
         trial.cluster().network().restore();
         trial.assertRecovered(restored);
         trial.waitOutHold();
-        // One that was left out stood for election meanwhile, again and again: it may still cost the others their
-        // leader.
+        // The isolated manager kept starting elections, so its return may still depose the leader.
         trial.cluster().awaitAllManagers(Await.LIMIT);
     }
 }

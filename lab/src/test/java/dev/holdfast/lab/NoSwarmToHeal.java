@@ -10,9 +10,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/** States of an engine that no force mends: the agent names them and calls nothing, ever. */
+/**
+ * Scenarios in which forcing a new cluster would not help. The agent must report the cause, and must not change
+ * anything in Docker while the cause persists.
+ */
 enum NoSwarmToHeal implements SwarmTrial.Scenario {
-    /** The engine of an autolocked Swarm starts, and nobody has given its key. */
+    /** Docker restarts in an autolocked Swarm, and nobody has entered the unlock key. */
     LOCKED("autolock: a locked manager without a key", 1) {
         @Override
         public void tell(SwarmTrial trial) {
@@ -21,7 +24,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             Await.until("the saved join tokens", Await.LIMIT, () -> Files.exists(tokens));
             engine.docker("swarm", "update", "--autolock");
             Await.until("the join tokens to be deleted", Await.LIMIT, () -> !Files.exists(tokens));
-            // The engine answers before it has locked anything: killed too early, it comes back without a lock.
+            // Docker responds before it has encrypted the key. If it is killed too early, it comes back unlocked.
             Path key = engine.data().resolve("swarm/certificates/swarm-node.key");
             Await.until("the node's key to be encrypted", Await.LIMIT, () -> isEncrypted(key));
             engine.restart(trial.lab());
@@ -30,7 +33,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             trial.remark("locked by the trial, so nobody can tell what is kept");
         }
     },
-    /** The quorum of an autolocked Swarm is lost: a force would fail and take the node out. */
+    /** An autolocked Swarm loses its quorum. Forcing a new cluster would fail, and take the node out of the Swarm. */
     AUTOLOCKED("autolock: quorum lost", 2) {
         @Override
         public void tell(SwarmTrial trial) {
@@ -45,7 +48,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             Dockerd survivor = trial.manager(2);
             lost.host().link().cut();
             leavesAlone(trial, survivor, "NO_LEADER", "autolock");
-            // As if the agent were installed only now.
+            // Delete the saved state, as if the agent had only just been installed.
             trial.agent(survivor).terminate();
             survivor.host()
                     .exec(
@@ -61,7 +64,10 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             trial.assertRecovered(reconnected);
         }
     },
-    /** Somebody forced with an address that is not here: the engine has no node id, until it is started again. */
+    /**
+     * A user forced a new cluster with an address that is not local, which leaves Docker without a node ID until it
+     * restarts.
+     */
     NODE_ID_LOST("node id lost after somebody else's wrong force", 1) {
         @Override
         public void tell(SwarmTrial trial) {
@@ -75,7 +81,10 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             trial.remark("the one force is the trial's own");
         }
     },
-    /** As after copying another host's configuration: a force with that address would leave a node that nobody reaches. */
+    /**
+     * The advertise address was copied from another host. Forcing a new cluster with it would leave the node
+     * unreachable.
+     */
     BAD_ADDRESS("advertise address of another host: quorum lost", 2) {
         @Override
         public void tell(SwarmTrial trial) {
@@ -87,7 +96,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             Instant configured = Instant.now();
             trial.configure(survivor, "");
             SwarmCluster.awaitLeader(List.of(survivor), Await.LIMIT);
-            trial.took("healed with the right one", configured);
+            trial.took("recovered with the right address", configured);
             QuorumLoss.awaitEndOfHeal(trial, survivor, configured, Await.LIMIT);
             Instant reconnected = Instant.now();
             lost.host().link().restore();
@@ -95,7 +104,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             trial.assertForces(1);
         }
     },
-    /** As after months without power: the engine takes part in nothing until somebody gives it a certificate. */
+    /** The certificate has expired, as after months without power, so the node is unusable until it gets a new one. */
     CERTIFICATE_EXPIRED("the node's certificate has expired", 1) {
         @Override
         public void tell(SwarmTrial trial) {
@@ -111,28 +120,31 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             trial.remark("the one force is among the steps that the agent printed");
         }
     },
-    /** It leads on alone, and the next manager that joins would cost the quorum. What the agent tells to do is done. */
+    /**
+     * The only manager has a new address. It stays leader, but the next manager to join would break the quorum. The
+     * scenario runs the command that the agent recommends.
+     */
     ADDRESS_CHANGED("the host has a new address", 1) {
         @Override
         public void tell(SwarmTrial trial) {
             Dockerd engine = trial.manager(1);
             Host host = engine.host();
-            // In this order: the first address of a network takes the others with it.
+            // Delete first, because deleting the primary address of a subnet also deletes its secondary addresses.
             host.exec("ip", "addr", "del", host.address() + "/24", "dev", host.interfaceName());
             host.exec("ip", "addr", "add", "10.77.0.98/24", "dev", host.interfaceName());
             String step = "ip addr add " + host.address() + "/24 dev " + host.interfaceName();
-            Await.until("the agent to name it", Await.LIMIT, () -> {
+            Await.until("the agent to report the new address", Await.LIMIT, () -> {
                 String status = trial.agent(engine).command("status", "localhost");
                 return status.contains("[address-changed]") && status.contains(step);
             });
             host.exec(step.split(" "));
             Await.until(
-                    "the agent to be content",
+                    "the finding to be resolved",
                     Await.LIMIT,
                     () -> !trial.agent(engine).command("status", "localhost").contains("address-changed"));
         }
     },
-    /** A force would lose what was made since the backup. The other manager still has it. */
+    /** Forcing a new cluster would lose the changes since the backup, which the other manager still has. */
     OLD_BACKUP("a manager is restored from an old backup: quorum lost", 2) {
         @Override
         public void tell(SwarmTrial trial) {
@@ -147,7 +159,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
                 Swarm.createConfig(lost, "later" + i, "made after the backup");
             }
             trial.agent(restored).awaitSwarmState("HAS_LEADER", Await.LIMIT);
-            // The agent notes the end of the log once a minute.
+            // The agent records the last index of the Raft log once a minute.
             SwarmTrial.pass(Duration.ofSeconds(75));
             lost.host().link().cut();
             restored.kill();
@@ -165,7 +177,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             trial.assertForces(0);
         }
     },
-    /** A node left, and did not get back in with a token of another cluster. */
+    /** A node left the Swarm, and failed to join again because it used the wrong join token. */
     WRONG_TOKEN("wrong token: a node that could not join", 2) {
         @Override
         public void tell(SwarmTrial trial) {
@@ -196,7 +208,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
 
     final String text;
 
-    /** How many it takes. */
+    /** The number of managers that the scenario needs. */
     final int managers;
 
     NoSwarmToHeal(String text, int managers) {

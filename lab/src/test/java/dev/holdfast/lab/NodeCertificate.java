@@ -7,8 +7,8 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 
 /**
- * The certificate by which the managers of a Swarm of one know their node. A day is the least that Swarm issues one for, and
- * an engine's clock can't be set alone, so that an expired one is made with a certificate authority of the test's own.
+ * Makes a Swarm node's certificate expire. Swarm's certificates are too long-lived for a test, and a Docker daemon's
+ * clock cannot be set separately, so the test installs its own certificate authority and issues an expired certificate.
  */
 final class NodeCertificate {
     private static final Duration ROTATED = Duration.ofSeconds(60);
@@ -21,7 +21,7 @@ final class NodeCertificate {
         this.file = file;
     }
 
-    /** Gives the Swarm of this engine the authority, and waits until the node has a certificate of it. */
+    /** Rotates the Swarm's root CA to the test's own, and waits until the node has a certificate from it. */
     static NodeCertificate of(Dockerd engine) {
         Path folder = engine.host().directory();
         Path file = engine.data().resolve("swarm/certificates/swarm-node.crt");
@@ -49,11 +49,11 @@ final class NodeCertificate {
         return new NodeCertificate(folder, file);
     }
 
-    /** Waits until a file in an agent's state directory names the authority. */
+    /** Waits until a file in an agent's state directory contains the new CA certificate. */
     void awaitKnown(Path stateFile) {
         Await.until("the new authority in " + stateFile, ROTATED, () -> {
             try {
-                // The first line within the brackets of PEM.
+                // Look for the first line after the PEM header.
                 String text = Files.readAllLines(folder.resolve("ca.crt")).get(1);
                 return Files.readString(stateFile).contains(text);
             } catch (IOException e) {
@@ -62,14 +62,14 @@ final class NodeCertificate {
         });
     }
 
-    /** Puts one in its place that was good for a day a month ago; the engine must not run. */
+    /** Replaces the certificate with one that expired a month ago. Docker must be stopped. */
     void expire() {
         try {
             Files.copy(file, folder.resolve("good.crt"), StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
             throw new LabException("cannot keep " + file, e);
         }
-        // The key's file holds more than the key, in headers that openssl does not know.
+        // Docker's key file has additional PEM headers that openssl does not understand.
         shell(folder, """
                 grep -v -e : -e '^$' %1$s/swarm-node.key > node.key &&
                 openssl x509 -x509toreq -in good.crt -signkey node.key -out node.csr &&

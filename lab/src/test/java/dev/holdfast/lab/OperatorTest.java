@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What people do beside the agents, on real Swarms: ask, order, drain a node, stop Docker. */
+/**
+ * Tests operator actions on real Swarms: reading the status, requesting a recovery, draining a node and stopping
+ * Docker.
+ */
 @EndToEnd
 @Order(1)
 class OperatorTest {
@@ -57,13 +60,13 @@ class OperatorTest {
         Await.until("b to hold the address", LIMIT, () -> b.holds(Router.VIP));
         agentB.awaitSwarmState("NO_LEADER", LIMIT);
         Await.until(
-                "b only to watch",
+                "b to report that it would force",
                 LIMIT,
                 () -> agentB.command("status", "localhost").contains("would force"));
         assertThat(agentB.command("status", "localhost"))
                 .contains("VRRP role: MASTER", "Policy: observe", "Action: Enable automatic recovery");
         assertThat(agentB.tryCommand("heal", "now").ok())
-                .as("an order without a yes")
+                .as("a request without confirmation")
                 .isFalse();
         assertThat(engineB.forceCalls()).isZero();
 
@@ -76,7 +79,7 @@ class OperatorTest {
         Await.untilEqual("force calls the agent counted", SwarmTrial.RAFT, agentB::forceCalls, 1L);
         assertThat(agentB.command("status", "localhost")).contains("the last one", "success");
         Await.until(
-                "the order in the history",
+                "the request in the history",
                 LIMIT,
                 () -> agentB.command("history").contains("an operator requested this recovery"));
     }
@@ -105,7 +108,7 @@ class OperatorTest {
         Swarm.setAvailability(engineB, nodeA, "active");
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
 
-        // Docker is down on one host, and the other one's Swarm has lost its quorum: it must not be faulted for that.
+        // When Docker stops on a, b loses its quorum too. That must not put b into FAULT.
         engineA.kill();
         agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         lab.awaitSoleOwner(b, Router.VIP, LIMIT);
@@ -129,7 +132,7 @@ class OperatorTest {
         a.link().cut();
         agents.getLast().awaitSwarmState("NO_LEADER", LIMIT);
         Await.until(
-                "b only to watch",
+                "b to report that it would force",
                 LIMIT,
                 () -> agents.getLast().command("status", "localhost").contains("would force"));
         engines.getLast().docker("swarm", "init", "--force-new-cluster", "--advertise-addr", b.address());

@@ -10,7 +10,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** One manager has the witness and forces, while the two others keep their quorum and change all kinds of things. */
+/**
+ * Causes a split-brain: one manager reaches the witness and forces a new cluster, while the two others keep their
+ * quorum and make changes of every kind. The agents must save and report the changes that are dropped.
+ */
 @EndToEnd
 @Tag("soak")
 @Tag("swarm-matrix")
@@ -21,18 +24,17 @@ class OverruledQuorumSoakTest {
 
     @Test
     void keepsDroppedChangesAndReportsThemOnEveryHost(Lab lab) throws Exception {
-        SwarmTrial.run("a living quorum is overruled, and its changes are kept", lab, SwarmTrial.Setup.of(3), trial -> {
+        SwarmTrial.run("the changes that a split-brain drops are saved", lab, SwarmTrial.Setup.of(3), trial -> {
             Dockerd forcing = trial.manager(1);
             Dockerd tool = trial.manager(2);
             AgentProcess agent = trial.agent(tool);
             Swarm.createService(tool, "changed", 0);
             Swarm.createService(tool, "removed", 0);
             Await.until(
-                    "the witness to be heard",
+                    "the witness to respond",
                     SOON,
                     () -> tool.host().read("state/memory.json").contains("gateway"));
-            // What comes and goes between two looks is never seen, and the cut ends all looks until the
-            // election.
+            // Let the agents poll the new services first, because the partition stops all polling until the election.
             SwarmTrial.pass(Duration.ofSeconds(10));
             List<Dockerd> majority = trial.managersBut(List.of(forcing));
             trial.cluster()

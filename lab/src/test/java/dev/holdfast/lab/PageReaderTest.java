@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class PageReaderTest {
-    /** One reading a second; a dot is one without a page. */
+    /** Each character is one reading per second, in which x is a success and a dot is a failure. */
     @ParameterizedTest
     @CsvSource({
         "'', 0, 0",

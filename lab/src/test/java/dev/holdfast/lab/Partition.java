@@ -9,17 +9,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The network falls into two parts, with all hosts alive: {@code m1} to {@code mK} on the first side, the others on the
- * second. Then it is restored.
+ * A scenario that splits the network into two sides and then restores it, while all hosts keep running.
  *
- * @param first how many managers are on the first side
- * @param managers how many in all
- * @param witness who can still reach the default gateway
+ * @param first the number of managers on the first side, starting with {@code m1}
+ * @param managers the total number of managers
+ * @param witness which sides can still reach the default gateway
  */
 record Partition(int first, int managers, Witness witness) implements SwarmTrial.Scenario {
     private static final Duration OBSERVED = Duration.ofSeconds(60);
 
-    /** Where the witness stands. */
+    /** The sides that can reach the witness. */
     enum Witness {
         WITH_FIRST("with the first side"),
         WITH_SECOND("with the second side"),
@@ -42,7 +41,7 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
         }
     }
 
-    /** {@link #managers} with every place of the witness. */
+    /** Returns the partitions of 2, 3 and 5 managers, each with every position of the witness. */
     static Stream<Partition> all() {
         return Stream.of(Witness.values())
                 .flatMap(witness -> Stream.of(
@@ -62,14 +61,16 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
         return (side == 0 ? first : managers - first) >= quorum();
     }
 
-    /** The sides that heal: without a quorum, and told by the witness that it is the others who are lost. */
+    /** Returns the sides that force a new cluster, because they have no quorum but can reach the witness. */
     private List<Integer> healing() {
         return Stream.of(0, 1)
                 .filter(side -> !isQuorum(side) && witness.reaches(side))
                 .toList();
     }
 
-    /** Whether it says the truth: it is never with a side that has no quorum while another one has, nor with two at once. */
+    /**
+     * Returns whether the witness avoids a split-brain, which means that a side only forces if the other has no leader.
+     */
     boolean isTruthful() {
         return healing().isEmpty()
                 || (healing().size() == 1 && !isQuorum(1 - healing().getFirst()));
@@ -93,9 +94,8 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
             if (healing().size() == 1) {
                 QuorumLoss.awaitHealed(trial, healer, cut);
             } else {
-                // Both at about the same time: the second one is done before it is looked at. One that led goes on
-                // saying
-                // so for a while, so that its force is waited for.
+                // Both sides recover at about the same time, so the second is done before the test looks at it. A
+                // former leader keeps claiming to lead for a while, so wait for its force call first.
                 Await.until(
                         healer.host() + " to be forced",
                         SwarmTrial.RAFT.multipliedBy(2),
@@ -104,7 +104,7 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
             }
             Swarm.createService(healer, "made-meanwhile-on-side-" + (side + 1), 1);
         }
-        // A side that must not heal has had the time to know that it has no leader, and to wait.
+        // Let each side that must not force notice that it has no leader, and then wait for its hold time.
         for (int side : List.of(0, 1)) {
             if (!isQuorum(side) && !healing().contains(side)) {
                 trial.agent(sides.get(side).getFirst()).awaitRefusal("witness-unreachable", SwarmTrial.RAFT);
@@ -121,7 +121,7 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
                 .toList();
         if (isTruthful()) {
             trial.assertRecovered(restored);
-            assertThat(trial.services()).as("what was made meanwhile").containsAll(made);
+            assertThat(trial.services()).as("the services that were created during the partition").containsAll(made);
         } else {
             observe(trial, made);
         }
@@ -137,7 +137,10 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
         return hosts;
     }
 
-    /** A witness that misleads: policy guarded promises nothing then, and the table tells what comes of it. */
+    /**
+     * Records the outcome of a split-brain in the report without asserting it, because the guarded policy makes no
+     * guarantee in that case.
+     */
     private static void observe(SwarmTrial trial, List<String> made) {
         SwarmTrial.pass(OBSERVED);
         List<Dockerd> leaders = SwarmCluster.leaders(trial.managers());
@@ -146,7 +149,7 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
                 : made.stream()
                         .filter(name -> !Swarm.services(leaders.getFirst()).contains(name))
                         .toList();
-        trial.remark("the witness misled; " + OBSERVED.toSeconds() + " s after mending " + leaders.size()
+        trial.remark("the witness misled; " + OBSERVED.toSeconds() + " s after the repair: " + leaders.size()
                 + (leaders.size() == 1 ? " leader" : " leaders") + ", lost: " + (lost.isEmpty() ? "nothing" : lost));
     }
 }

@@ -7,16 +7,13 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A virtual router on a host of its own, by any of the programs: it starts, ends in an orderly way, dies with its host and
- * comes back.
- */
+/** A virtual router on its own host, run by any of the supported programs, that a test can start, stop and crash. */
 abstract sealed class Peer {
-    /** What runs it. */
+    /** The VRRP implementation. */
     enum Program {
         HOLDFAST,
         KEEPALIVED,
-        /** keepalived with {@code use_vmac}: a card of its own with the virtual MAC. */
+        /** keepalived with {@code use_vmac}, which creates a separate interface with the virtual MAC address. */
         KEEPALIVED_VMAC,
         FRR
     }
@@ -42,22 +39,22 @@ abstract sealed class Peer {
         return host;
     }
 
-    /** Starts it, or starts it again after any end. */
+    /** Starts the router, or restarts it after a stop or a crash. */
     abstract void start();
 
-    /** Ends it as an administrator would. */
+    /** Stops the router gracefully. */
     abstract void stop();
 
-    /** Kills it, and leaves of its host what a power failure would: nobody answers for its addresses any more. */
+    /** Kills the router as a power failure would, so that its host no longer answers for the VIP. */
     abstract void crash();
 
-    /** The MAC address that clients find its virtual address at. */
+    /** Returns the MAC address to which clients resolve the VIP while this router owns it. */
     abstract String mac();
 
-    /** Fails if it has refused an advert of the others since its start, or seen its address elsewhere. */
+    /** Asserts that the router has not rejected an advertisement or seen a VIP conflict since it started. */
     abstract void assertNoComplaint();
 
-    /** Waits until it is a backup that has heard its master. */
+    /** Waits until the router is a BACKUP that has heard from its MASTER. */
     abstract void awaitBackup();
 
     private static final class HoldfastPeer extends Peer {
@@ -85,7 +82,7 @@ abstract sealed class Peer {
             assertThat(agent().terminate()).isZero();
         }
 
-        /** Its host need not fail with it: the kernel removes the addresses of a killed agent. */
+        /** Killing the agent is enough, because the kernel removes its VIPs when their lifetime ends. */
         @Override
         void crash() {
             agent().process().kill();
@@ -100,7 +97,7 @@ abstract sealed class Peer {
         void assertNoComplaint() {
             assertThat(agent().metric("holdfast_vrrp_rejected_total")
                             + agent().metric("holdfast_vrrp_unmatched_packets_total"))
-                    .as("adverts that %s refused: %s", host, agent().status())
+                    .as("adverts that %s rejected: %s", host, agent().status())
                     .isZero();
             assertThat(agent().metric("holdfast_vrrp_vip_conflicts_total"))
                     .as("conflicts that %s saw: %s", host, agent().log())
@@ -111,7 +108,7 @@ abstract sealed class Peer {
         void awaitBackup() {
             agent().awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
             Await.until(
-                    host + " to take adverts",
+                    host + " to accept adverts",
                     LIMIT,
                     () -> agent().metric("holdfast_vrrp_advertisements_received_total") > 0);
         }
@@ -142,7 +139,8 @@ abstract sealed class Peer {
             if (vmac) {
                 return "use_vmac " + VMAC_CARD;
             }
-            // Told nothing, it leaves the hop limit to the kernel, which takes 64: from the next room for all we know.
+            // By default, keepalived leaves the hop limit to the kernel, which uses 64. Receivers require 255, which
+            // proves that a packet was not routed.
             return router.mode() == Router.Mode.V3_IPV6_UNICAST ? "unicast_ttl 255" : "";
         }
 
@@ -155,7 +153,7 @@ abstract sealed class Peer {
         void crash() {
             keepalived().close();
             host.link().cut();
-            // It leaves behind what it had: the address, or the card with the address.
+            // A killed keepalived leaves its VIP or its virtual MAC interface behind.
             if (vmac) {
                 host.exec("ip", "link", "del", VMAC_CARD);
             } else if (host.holds(router.mode().vip())) {
@@ -177,7 +175,7 @@ abstract sealed class Peer {
 
         @Override
         void awaitBackup() {
-            // That it heard nobody would have made it MASTER.
+            // If keepalived received no advertisements, it would become MASTER.
             Await.until(
                     "keepalived of " + host + " to be BACKUP",
                     LIMIT,
@@ -207,7 +205,7 @@ abstract sealed class Peer {
 
         @Override
         void start() {
-            // The virtual card is new each time, as after a power failure.
+            // The virtual interface is recreated on each start, as after a power failure.
             host.link().restore();
             frr = Frr.start(host, router.frr());
         }
@@ -229,14 +227,14 @@ abstract sealed class Peer {
             return router.frr().mac();
         }
 
-        /** It has none to make: a Backup that refuses adverts becomes Master, and that is one holder too many. */
+        /** Does nothing. If FRR rejected advertisements it would become MASTER, and the tests would see two owners. */
         @Override
         void assertNoComplaint() {}
 
         @Override
         void awaitBackup() {
             frr().awaitState("Backup", LIMIT);
-            Await.until("FRR of " + host + " to take adverts", LIMIT, () -> frr().advertsReceived() > 0);
+            Await.until("FRR of " + host + " to accept adverts", LIMIT, () -> frr().advertsReceived() > 0);
         }
     }
 

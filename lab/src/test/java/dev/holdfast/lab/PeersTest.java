@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The channel between agents, on three hosts without Docker. */
+/** Tests the peer channel between agents, on up to three hosts without Docker. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class PeersTest {
@@ -87,7 +87,7 @@ class PeersTest {
         Await.until("a to hear b", LIMIT, () -> heardWithin(agentA, "b", 3));
         Await.until("two members", LIMIT, () -> agentA.metric("holdfast_cluster_members") == 2);
         Await.until(
-                "c to be refused",
+                "c to be rejected",
                 LIMIT,
                 () -> agentA.metric("holdfast_peers_rejected_total", "reason", "wrong-token") > 0);
         assertThat(agentC.metric("holdfast_peers_connected")).isZero();
@@ -96,13 +96,13 @@ class PeersTest {
                 LIMIT,
                 () -> agentC.command("status", "localhost").contains("wrong-token"));
 
-        // An agent that is cut off is no longer heard, and heard again by itself.
+        // An isolated agent disconnects, and reconnects automatically when the network is restored.
         b.link().cut();
         Await.until("a not to hear b", LIMIT, () -> agentA.metric("holdfast_peers_connected") == 0);
         b.link().restore();
         awaitConnected(agentA, 1);
 
-        // Nobody but the one whose file is wrong had to do anything.
+        // Correcting the secret on c is enough, without any action on the other hosts.
         agentC.reload(config(all, c, 100, secretIs(secret(c, "peers", ONE))));
         awaitConnected(agentA, 2);
         awaitConnected(agentC, 2);

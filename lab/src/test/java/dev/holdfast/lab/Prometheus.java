@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A real Prometheus on a lab host: scrapes agents every second, and judges the alert rules as often. */
+/** A real Prometheus on a lab host. By default, it scrapes the agents and evaluates the alert rules every second. */
 final class Prometheus {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int PORT = 9090;
@@ -27,7 +27,7 @@ final class Prometheus {
     }
 
     /**
-     * A program of Debian's package: on the PATH, where {@code ./dev test} puts it.
+     * Finds a program of Debian's prometheus package on the PATH, where {@code ./dev test} puts it.
      *
      * @throws LabException if it is missing
      */
@@ -41,16 +41,16 @@ final class Prometheus {
     }
 
     /**
-     * Starts it and waits until it is ready.
+     * Starts Prometheus and waits until it is ready.
      *
      * @param rules the text of a rule file
-     * @param agents whose agents to scrape, as job {@code holdfast}
+     * @param agents the hosts whose agents are scraped as the job {@code holdfast}
      */
     static Prometheus start(Host host, String rules, List<Host> agents) {
         return start(host, rules, agents, "scrape_interval: 1s, evaluation_interval: 1s, scrape_timeout: 1s");
     }
 
-    /** The same with other keys in the section {@code global}. */
+    /** Starts Prometheus with the given settings in the {@code global} section. */
     static Prometheus start(Host host, String rules, List<Host> agents, String global) {
         Path ruleFile = host.write("rules.yml", rules);
         Path config = host.write("prometheus.yml", """
@@ -78,13 +78,13 @@ final class Prometheus {
         return prometheus;
     }
 
-    /** The samples that an expression has now, each with {@code metric} and {@code value}. */
+    /** Runs an instant query, and returns its samples, each with {@code metric} and {@code value}. */
     JsonNode query(String expression) {
         Http.Response answer = get("/api/v1/query?query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
         try {
             JsonNode json = JSON.readTree(answer.body());
             if (!json.path("status").asText().equals("success")) {
-                throw new LabException("Prometheus refuses " + expression + ": " + answer.body());
+                throw new LabException("Prometheus rejected " + expression + ": " + answer.body());
             }
             return json.at("/data/result");
         } catch (JsonProcessingException e) {
@@ -92,7 +92,7 @@ final class Prometheus {
         }
     }
 
-    /** The names of the alerts that fire now. */
+    /** Returns the names of the alerts that are firing. */
     Set<String> firing() {
         return query("ALERTS{alertstate=\"firing\"}")
                 .valueStream()
@@ -105,7 +105,7 @@ final class Prometheus {
         Await.until(String.join(", ", alerts) + " to fire", limit, () -> firing().containsAll(Set.of(alerts)));
     }
 
-    /** Waits until no alert fires but these. */
+    /** Waits until exactly these alerts are firing. */
     void awaitOnly(Duration limit, String... alerts) {
         Set<String> wanted = Set.of(alerts);
         AtomicReference<Set<String>> firing = new AtomicReference<>(Set.of());
@@ -115,7 +115,7 @@ final class Prometheus {
                 return firing.get().equals(wanted);
             });
         } catch (LabException e) {
-            throw new LabException("firing at last: " + firing.get(), e);
+            throw new LabException("alerts that were still firing: " + firing.get(), e);
         }
     }
 

@@ -8,22 +8,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * More managers are lost than the Swarm can do without, its leader among them: it is healed once, and the lost ones come
- * back, in this way.
+ * Scenarios in which the Swarm loses its leader and its quorum, and must be recovered exactly once. The constants
+ * differ in how the lost managers return.
  */
 enum QuorumLoss implements SwarmTrial.Scenario {
-    /** Each when the one before is a manager again. */
+    /** Each manager returns after the previous one has rejoined. */
     ONE_BY_ONE("one by one"),
     /**
-     * The former leader last, each 20 s after the other. Not each when the one before is a manager again: an engine that
-     * knows the former leader alone asks nobody else, and waits for it.
+     * The managers return 20 s apart, with the former leader last. The scenario cannot wait for each one to rejoin,
+     * because a node that only knows the former leader contacts no other manager, and waits for it.
      */
     FORMER_LEADER_LAST("each 20 s, the former leader last"),
-    /** All in the same moment. */
+    /** All managers return at the same time. */
     AT_ONCE("at once");
 
     private static final Duration APART = Duration.ofSeconds(20);
-    /** The engine stops the containers of its services before it answers: half a minute, and twice that on a busy machine. The time itself is in the table. */
+    /**
+     * The time allowed for a recovery after the hold time. Docker stops its tasks before it responds to the force call,
+     * which takes half a minute, or twice that on a busy machine. The report has the measured time.
+     */
     private static final Duration REACTION = Duration.ofSeconds(60);
 
     final String text;
@@ -32,7 +35,7 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         this.text = text;
     }
 
-    /** How many of so many managers are lost: as few as cost the quorum. */
+    /** Returns the smallest number of managers whose loss breaks the quorum. */
     static int lost(int managers) {
         return (managers + 1) / 2;
     }
@@ -48,7 +51,7 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         trial.assertForces(1);
     }
 
-    /** Cuts them off and waits until the first of those that are left has healed the Swarm. */
+    /** Isolates the managers, waits until the first survivor has recovered the Swarm, and returns that survivor. */
     static Dockerd loseForGood(SwarmTrial trial, List<Dockerd> lost) {
         Dockerd survivor = trial.managersBut(lost).getFirst();
         Instant cut = Instant.now();
@@ -57,7 +60,10 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         return survivor;
     }
 
-    /** If the second of two managers returns before this, a restart of Docker may be left to the operator. */
+    /**
+     * Waits until the recovery is complete. If the second of two managers returns earlier, the restart of Docker may be
+     * left to the operator.
+     */
     static void awaitEndOfHeal(SwarmTrial trial, Dockerd survivor, Instant since, Duration limit) {
         Await.until(
                 "the end of the heal",
@@ -66,17 +72,17 @@ enum QuorumLoss implements SwarmTrial.Scenario {
                         .isPresent());
     }
 
-    /** Waits until this one has healed the Swarm, and holds it against the time that may take. */
+    /** Waits until the survivor has recovered the Swarm, and asserts that it did so in time. */
     static void awaitHealed(SwarmTrial trial, Dockerd survivor, Instant since) {
         awaitHealed(trial, survivor, since, REACTION);
     }
 
-    /** The same where it may take more or less than usual beyond the hold. */
+    /** Waits for the recovery, with a custom limit on the time that it may take after the hold time. */
     static void awaitHealed(SwarmTrial trial, Dockerd survivor, Instant since, Duration reactionLimit) {
-        // The engine itself is the last to know: it takes up to half a minute to miss its leader, and tries to elect
-        // one.
+        // Start measuring when Docker reports the loss, because it takes up to half a minute to notice that its leader
+        // is gone and to attempt an election.
         Await.until(
-                survivor.host() + " to miss its leader",
+                survivor.host() + " to notice that it has no leader",
                 SwarmTrial.RAFT,
                 () -> trial.logged(survivor, since, line -> line.contains("is now NO_LEADER"))
                                 .isPresent()
@@ -84,13 +90,13 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         Instant known = Instant.now();
         trial.took("no leader", Duration.between(since, known));
         SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
-        Duration reaction = trial.took("healed after that", known);
-        // A slow engine delays the steps after the force too.
+        Duration reaction = trial.took("recovered after that", known);
+        // A slow Docker daemon also delays the steps after the force call.
         boolean isSlow = reactionLimit.compareTo(REACTION) > 0;
         awaitEndOfHeal(trial, survivor, since, isSlow ? reactionLimit.multipliedBy(3) : SwarmTrial.RAFT);
         trial.assertKept(survivor);
         assertThat(reaction)
-                .as("from knowing that there is no leader to leading")
+                .as("the time from noticing the lost quorum to becoming leader")
                 .isLessThanOrEqualTo(trial.hold().plus(reactionLimit));
     }
 

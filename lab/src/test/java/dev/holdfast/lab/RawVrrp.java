@@ -11,7 +11,7 @@ import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 
-/** Sends any bytes as IP protocol 112 to the group of all VRRP routers, from a lab host. */
+/** Sends arbitrary bytes as IP protocol 112 from a lab host to the VRRP multicast group. */
 final class RawVrrp implements AutoCloseable {
     private static final int AF_INET = 2;
     private static final int SOCK_RAW = 3;

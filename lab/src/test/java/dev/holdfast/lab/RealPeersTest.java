@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Holdfast in one network with keepalived and FRR: who holds the address, that nobody else does, and that each takes the
- * others' adverts. How fast they are is not asked here.
+ * Tests interoperability with keepalived and FRR: the right router is the VIP's only owner, and each accepts the
+ * others' advertisements. {@link FailoverTest} checks the timing.
  */
 @EndToEnd
 @Order(4)
@@ -61,7 +61,7 @@ class RealPeersTest {
         pairs.add(Arguments.of(mode, other, Program.HOLDFAST));
     }
 
-    @ParameterizedTest(name = "{0}: {1} is MASTER, ends and is killed, {2} takes over and gives back")
+    @ParameterizedTest(name = "{0}: {1} is MASTER, stops and is killed, {2} takes over and gives back")
     @MethodSource("pairs")
     void backupTakesOverAndGivesBack(Mode mode, Program first, Program second, Lab lab) {
         Segment segment = new Segment(lab, mode, first, second);
@@ -157,16 +157,16 @@ class RealPeersTest {
         AgentProcess.start(a, Router.of(Mode.V2_PASS, 200).holdfast(a));
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Frr frr = Frr.start(b, Router.of(Mode.V2_PASS, 100).frr());
-        // The higher priority is there, and it does not hear it.
+        // FRR ignores the higher priority, because it rejects advertisements with a password.
         frr.awaitState("Master", LIMIT);
         assertThat(frr.advertsReceived()).isZero();
     }
 
-    /** Hosts with one virtual router between them, the first one preferred, and a client that uses its address. */
+    /** Hosts that share one virtual router, in descending order of priority, and a client that uses the VIP. */
     private static final class Segment {
         private static final int HIGHEST = 200;
 
-        /** At 100 ms, a pause of the test machine of a quarter of a second makes any BACKUP take over, and rightly so. */
+        /** With an interval of 100 ms, a 250 ms stall of the test machine would cause a legitimate failover. */
         private static final int SHORTEST_INTERVAL_MILLIS = 300;
 
         private final Lab lab;
@@ -203,7 +203,7 @@ class RealPeersTest {
             peers.forEach(Peer::start);
         }
 
-        /** Waits until this one alone holds the address, and the client reaches it there. */
+        /** Waits until this peer is the VIP's only owner, and the client reaches it there. */
         void holdsAlone(Peer peer) {
             lab.awaitSoleOwner(peer.host(), mode.vip(), LIMIT);
             Await.until(
@@ -213,7 +213,7 @@ class RealPeersTest {
                             && client.neighbor(mode.vip()).equals(Optional.of(peer.mac())));
         }
 
-        /** Watches for as long as the lowest would need to believe that nobody is there. */
+        /** Asserts that this peer stays the only owner for longer than any BACKUP's Master_Down_Interval. */
         void staysSo(Peer peer) {
             Duration masterDown = Duration.ofMillis(4L * peer.router.intervalMillis());
             Await.holdsFor(

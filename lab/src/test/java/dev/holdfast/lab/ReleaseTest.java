@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Fresh hosts with a real systemd install and upgrade from a signed download site, which a lab host serves. */
+/** Installs and upgrades Holdfast on fresh hosts with a real systemd, from a signed download site on a lab host. */
 @EndToEnd
 @Tag("soak")
 class ReleaseTest {
@@ -110,7 +110,7 @@ class ReleaseTest {
         return host.run("sh", "-ec", script).orThrow().out();
     }
 
-    /** On Debian 13 and 12. */
+    /** Covers both Debian 13 and Debian 12. */
     @Test
     void threeHostsInstallAndKeepAddressThroughUpgrade(Lab lab) {
         serve(lab);
@@ -166,11 +166,14 @@ class ReleaseTest {
         }
 
         assertThat(probe.longestGapSince(upgrade).length())
-                .as("a take-over without a hand-over takes three adverts")
+                .as("a failover without a handover takes three advertisement intervals")
                 .isLessThan(Duration.ofSeconds(2));
     }
 
-    /** Its systemd, apt and C library are older than those of Ubuntu 22.04, which the lab can't get. Those of Debian 12 and 13 are newer. */
+    /**
+     * The lab cannot get Ubuntu 22.04. Its systemd, apt and C library are newer than those of Debian 11 and older than
+     * those of Debian 12, so testing both covers it.
+     */
     @Test
     @EnabledIfSystemProperty(
             named = "java.vendor",
@@ -256,7 +259,7 @@ class ReleaseTest {
         String process = host.property("holdfast", "MainPID");
 
         on(host, INSTALL);
-        assertThat(host.property("holdfast", "MainPID")).as("nothing is new").isEqualTo(process);
+        assertThat(host.property("holdfast", "MainPID")).as("the process ID without a new version").isEqualTo(process);
 
         offer(NEW);
         on(host, INSTALL);
@@ -306,7 +309,7 @@ class ReleaseTest {
         assertThat(play(hosts, upgrade).orThrow().out()).containsPattern("(?s)(changed=0 .*){2}");
         assertThat(processes(hosts)).isEqualTo(processes);
 
-        // A host where the new version can't start ends the run.
+        // The playbook stops at the first host on which the new version cannot start.
         offer(NEW);
         on(first, "echo 'holdfast.nonsense = 1' >>" + CONFIG);
         Command.Output stopped = play(hosts, upgrade);
@@ -324,7 +327,7 @@ class ReleaseTest {
         hosts.forEach(host -> assertThat(on(host, "dpkg-query --show holdfast")).endsWith(NEW + "\n"));
         assertThat(probe.longestGapSince(began).length()).isLessThan(Duration.ofSeconds(2));
 
-        // The first host is installed anew. It must never found a second cluster.
+        // When the first host is reinstalled, it must never create a second cluster.
         on(first, "apt-get purge -y holdfast && rm -rf /etc/holdfast /var/lib/holdfast");
         Command.Output alone = play(hosts, "--limit=a", "--extra-vars={\"holdfast_hosts\": [\"a\", \"unreachable\"]}");
         assertThat(alone.ok()).isFalse();

@@ -12,14 +12,20 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Each cure on real engines: a client misses an answer, the agent makes one call, and the client has its answer again. The quickest one is part of every test run. */
+/**
+ * Tests each repair on real Docker daemons: a service becomes unreachable, the agent repairs it, and the service
+ * responds again. Only the quickest test is part of every test run.
+ */
 @EndToEnd
 @Tag("swarm-matrix")
 @Order(3)
 class RepairsTest {
     static final Duration REPAIR = Duration.ofMinutes(4);
 
-    /** The worker knew only the lost manager when it started, and looks for gossip nowhere else. */
+    /**
+     * When the worker started, it only knew the manager that is now lost, and it does not look for gossip peers
+     * elsewhere.
+     */
     @Test
     @Tag("soak")
     void drainsAndRestartsWorkerThatNeverKnewSurvivor(Lab lab) throws Exception {
@@ -60,7 +66,10 @@ class RepairsTest {
         return engine.get("/networks/ingress").path("Peers").size();
     }
 
-    /** Two lost hosts return while the one that healed is off. Raft merges when it is back, but the engines' gossip does not. */
+    /**
+     * Two lost hosts return while the recovering manager is off. When it is back, Raft merges but the gossip stays
+     * split.
+     */
     @Test
     @Tag("soak")
     void joinsSplitOverlayNetworkByRestart(Lab lab) throws Exception {
@@ -109,7 +118,7 @@ class RepairsTest {
             String name = "vx-%06x-%.5s".formatted(vni, network.path("Id").asText());
             trial.agent(engine).terminate();
             engine.stop();
-            // The kernel frees the engine's own link a moment after the engine has ended.
+            // The kernel only frees Docker's own link a moment after Docker has exited.
             String add = "ip link add %s type vxlan id %d dstport 4789; ip -o link".formatted(name, vni);
             Await.until(
                     "the link " + name,
@@ -126,7 +135,7 @@ class RepairsTest {
         });
     }
 
-    /** The worker answers, but only a leader can start its task again. */
+    /** The worker is reachable, but only a leader can restart its task. */
     @Test
     @Tag("soak")
     void taskCrashOnOtherHostEndsPatience(Lab lab) throws Exception {
@@ -138,7 +147,7 @@ class RepairsTest {
                     Dockerd master = trial.manager(1);
                     Dockerd worker = trial.cluster().workers().getFirst();
                     trial.configure(master, "heal.patience = 10m");
-                    // Its only task may be on the host that gets lost, and that would end the patience too.
+                    // Pin web to m1. If its only task ran on the lost host, that would also end the patience period.
                     master.docker(
                             "service",
                             "update",
@@ -174,7 +183,7 @@ class RepairsTest {
     @Tag("soak")
     void startsServiceThatSwarmLeftStoppedAfterForce(Lab lab) throws Exception {
         SwarmTrial.run(
-                "a force stops a task that has no restart left",
+                "a forced recovery stops a task that has no restart left",
                 lab,
                 Setup.of(2).withClient(),
                 trial -> {
@@ -210,7 +219,7 @@ class RepairsTest {
     @Tag("soak")
     void reattachesStandaloneContainerAfterHeal(Lab lab) throws Exception {
         SwarmTrial.run(
-                "a force cuts a standalone container off its overlay network",
+                "a forced recovery detaches a standalone container from its overlay network",
                 lab,
                 Setup.of(2).withClient(),
                 trial -> {
@@ -288,7 +297,8 @@ class RepairsTest {
             }
             trial.powerOn(List.of(trial.manager(2)));
 
-            // The newest container is started first, so a wrong start would come before the last right one.
+            // Containers are started newest first, so any that is started by mistake appears before the last expected
+            // one.
             for (Dockerd engine : early) {
                 Await.untilEqual(
                         "running containers",

@@ -4,12 +4,13 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * One virtual router as tests want it, written as the configuration of each program, so that all get the same.
+ * The settings of one virtual router, which can be rendered as equivalent configurations for Holdfast, keepalived and
+ * FRR.
  *
- * @param mode how adverts travel
- * @param priority 1..255
+ * @param mode the protocol version and transport
+ * @param priority the priority, from 1 to 255
  * @param peers the other hosts, for unicast
- * @param intervalMillis between two adverts
+ * @param intervalMillis the advertisement interval
  */
 record Router(Mode mode, int priority, List<Host> peers, int intervalMillis) {
     static final String VIP = "10.77.0.100";
@@ -17,7 +18,7 @@ record Router(Mode mode, int priority, List<Host> peers, int intervalMillis) {
     static final String INSTANCE = "VI_1";
     static final int ID = 51;
 
-    /** The ways to run the protocol that every pair of programs must agree in. */
+    /** The protocol variants in which all implementations must interoperate. */
     enum Mode {
         V2_MULTICAST(2, 1000),
         V2_PASS(2, 1000),
@@ -43,17 +44,17 @@ record Router(Mode mode, int priority, List<Host> peers, int intervalMillis) {
             return this == V2_UNICAST || this == V3_UNICAST || this == V3_IPV6_UNICAST;
         }
 
-        /** The virtual address. */
+        /** Returns the VIP of this mode's address family. */
         String vip() {
             return isIpv6() ? VIP6 : VIP;
         }
 
-        /** The same with its prefix length. */
+        /** Returns the VIP with its prefix length. */
         String cidr() {
             return isIpv6() ? VIP6 + "/64" : VIP + "/24";
         }
 
-        /** The host's own address of the family. */
+        /** Returns the host's own address in this mode's address family. */
         String addressOf(Host host) {
             return isIpv6() ? ipv6(host) : host.address();
         }
@@ -63,13 +64,16 @@ record Router(Mode mode, int priority, List<Host> peers, int intervalMillis) {
             return 3L * intervalMillis + skewMillis(priority);
         }
 
-        /** Skew_Time of a backup with this priority; version 2 reckons it in seconds whatever the interval is. */
+        /**
+         * Skew_Time of a backup with this priority. In version 2, it is a fraction of a second regardless of the
+         * interval.
+         */
         long skewMillis(int priority) {
             return (256L - priority) * (version == 2 ? 1000 : intervalMillis) / 256;
         }
     }
 
-    /** The address that {@link #giveIpv6} gives it. */
+    /** Returns the address that {@link #giveIpv6} assigns to the host. */
     static String ipv6(Host host) {
         return "fd00:77::" + host.address().substring(host.address().lastIndexOf('.') + 1);
     }
@@ -87,18 +91,18 @@ record Router(Mode mode, int priority, List<Host> peers, int intervalMillis) {
         return new Router(mode, priority, List.of(peers));
     }
 
-    /** With adverts slow enough that a short pause of a busy machine changes no role. */
+    /** Returns a router whose interval is long enough that a short stall of a busy machine causes no failover. */
     static Router tolerant(Mode mode, int priority) {
         return new Router(mode, priority, List.of(), Math.max(mode.intervalMillis, 300));
     }
 
-    /** As holdfast.conf, for this host and without Swarm healing. */
+    /** Renders holdfast.conf for the host, with self-healing disabled. */
     String holdfast(Host host) {
         return holdfast(host, "", "");
     }
 
     /**
-     * The same with more in it.
+     * Renders holdfast.conf with additional settings.
      *
      * @param inInstance lines for the instance
      * @param inVrrp lines for the vrrp section
@@ -154,18 +158,18 @@ record Router(Mode mode, int priority, List<Host> peers, int intervalMillis) {
                         inVrrp);
     }
 
-    /** As FRR gets it. */
+    /** Returns the equivalent settings for FRR. */
     Frr.VirtualRouter frr() {
         return new Frr.VirtualRouter(ID, mode.version, priority, intervalMillis, List.of(mode.cidr()));
     }
 
-    /** As keepalived.conf, for this host. */
+    /** Renders keepalived.conf for the host. */
     String keepalived(Host host) {
         return keepalived(host, "");
     }
 
     /**
-     * The same with more in it.
+     * Renders keepalived.conf with additional settings.
      *
      * @param inInstance lines for the instance
      */

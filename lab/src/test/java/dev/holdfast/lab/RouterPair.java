@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two hosts that want the same addresses, an IPv4 and an IPv6 one: {@code first} with the higher priority, so that it is
- * MASTER of both whenever all is well, and {@code second}. Adverts of version 3 each 100 ms.
+ * Two hosts that share an IPv4 and an IPv6 VIP, using VRRP version 3 with an interval of 100 ms. {@code first} has the
+ * higher priority, so it is MASTER of both VIPs unless there is a fault.
  */
 final class RouterPair {
     static final String VIP_4 = "10.77.0.100";
@@ -27,23 +27,23 @@ final class RouterPair {
     static final List<String> INSTANCES = List.of("VI_4", "VI_6");
     private static final Duration PEACE = Duration.ofMinutes(1);
     static final Duration INTERVAL = Duration.ofMillis(100);
-    /** An address's lifetime with these adverts: the shortest whole second that is not under Master_Down_Interval. */
+    /** The VIPs' lifetime at this interval, which is Master_Down_Interval rounded up to whole seconds. */
     static final Duration LIFETIME = Duration.ofSeconds(1);
 
     private static final int HIGH = 200;
     private static final int LOW = 100;
-    /** Between an event and its note in a test's records, on a busy machine. */
+    /** The delay until a test records an event, on a busy machine. */
     private static final Duration NOISE = Duration.ofMillis(300);
-    /** For a firewall's command to take effect, and a process to hear of it, where all cores are in use. */
+    /** The time for a firewall change to take effect and for a router to react, when all cores are busy. */
     private static final Duration BUSY = Duration.ofSeconds(3);
 
-    /** What runs VRRP on a host. */
+    /** The VRRP implementation. */
     enum Program {
         HOLDFAST,
         KEEPALIVED
     }
 
-    /** One of the two. */
+    /** One of the two routers. */
     static final class Rival {
         private final Host host;
         private final int priority;
@@ -70,7 +70,7 @@ final class RouterPair {
             return agent != null;
         }
 
-        /** For Holdfast alone. */
+        /** Returns the agent, and fails if this router runs keepalived. */
         AgentProcess agent() {
             if (agent == null) {
                 throw new LabException(host + " runs keepalived");
@@ -104,13 +104,13 @@ final class RouterPair {
         VIPS.forEach(vip -> watches.put(vip, lab.watch(vip)));
     }
 
-    /** Starts both as usual and waits until the first holds both addresses. */
+    /** Starts both routers, and waits until the first owns both VIPs. */
     static RouterPair start(Lab lab, Program first, Program second) {
         Host a = lab.host("a");
         return start(lab, a, first, LaunchOptions.DEFAULT, second);
     }
 
-    /** The same with a first one in other surroundings. */
+    /** Starts both routers, the first one on the given host and with the given launch options. */
     static RouterPair start(Lab lab, Host a, Program first, LaunchOptions surroundings, Program second) {
         Host b = lab.host("b");
         RouterPair routers = new RouterPair(
@@ -131,7 +131,7 @@ final class RouterPair {
         return Set.of(first, second);
     }
 
-    /** As holdfast.conf: an instance of each family. */
+    /** Renders holdfast.conf with one IPv4 and one IPv6 instance. */
     static String holdfast(Host host, int priority, Duration interval) {
         return """
                 holdfast {
@@ -167,34 +167,34 @@ final class RouterPair {
         return config.toString();
     }
 
-    // ---- Who holds what
+    // ---- VIP ownership
 
-    /** Waits until exactly these hosts hold the address. */
+    /** Waits until exactly these routers own the VIP. */
     void awaitHolders(String vip, Set<Rival> expected) {
         Set<Host> hosts = hosts(expected);
         Await.untilEqual("the holders of " + vip, LIMIT, () -> Set.copyOf(lab.ownersOf(vip)), hosts);
     }
 
-    /** The same for both addresses. */
+    /** Waits until exactly these routers own both VIPs. */
     void awaitHolders(Set<Rival> expected) {
         VIPS.forEach(vip -> awaitHolders(vip, expected));
     }
 
     /**
-     * Watches for a while that these hold both addresses, and nobody else does. One that a busy machine did not let run lets
-     * go by itself, and takes them again; once, for more than that would be no machine's doing.
+     * Asserts that exactly these routers own both VIPs for the given time. An agent that a busy machine has stalled
+     * releases its VIPs and claims them again. That is tolerated once, because more would point to a bug.
      */
     void assertHeldBy(Set<Rival> expected, Duration time) {
         Instant since = Instant.now();
         Set<Host> hosts = hosts(expected);
-        Await.holdsFor("%s hold the addresses".formatted(hosts), time, () -> {
+        Await.holdsFor("%s own the VIPs".formatted(hosts), time, () -> {
             for (String vip : VIPS) {
                 Set<Host> holders = Set.copyOf(lab.ownersOf(vip));
                 if (!hosts.containsAll(holders)) {
                     return false;
                 }
                 if (!holders.equals(hosts)) {
-                    Await.until("one that let go of " + vip + " to say that it slept", LIMIT, () -> hasOneSlept(since));
+                    Await.until("the router that released " + vip + " to say that it slept", LIMIT, () -> hasOneSlept(since));
                 }
             }
             return true;
@@ -205,7 +205,7 @@ final class RouterPair {
         awaitHolders(expected);
     }
 
-    /** Who held an address, and when, so far. */
+    /** Returns the history of the VIP's owners. */
     List<VipWatch.Ownership> ownerships(String vip) {
         return Objects.requireNonNull(watches.get(vip)).ownerships();
     }
@@ -214,7 +214,7 @@ final class RouterPair {
         return routers.stream().map(Rival::host).collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Waits until all is as it should be when nothing is wrong: one owner, the right one, and both say so. */
+    /** Waits until the first router is the only owner, and both routers report the matching state. */
     void awaitStable() {
         awaitHolders(Set.of(first));
         for (String instance : INSTANCES) {
@@ -230,20 +230,20 @@ final class RouterPair {
     }
 
     /**
-     * All is well again, and it lasts: the owner speaks, the other hears it, nothing moves for longer than an address that
-     * nobody renews would live, and no two ever held an address together for longer than they needed to hear each other.
+     * Asserts that the pair has recovered. The MASTER advertises, the BACKUP receives, no VIP moves for longer than its
+     * lifetime, and since the repair two routers have only shared a VIP for as long as they needed to hear each other.
      */
     void assertStableSince(Instant restored) {
-        // A machine that does not let an owner speak for as long as Master_Down_Interval rightly moves its addresses.
-        Await.until("nothing to move any more", PEACE, this::staysStable);
+        // Retry, because a machine that stalls the MASTER for Master_Down_Interval causes a legitimate failover.
+        Await.until("the VIPs to stop moving", PEACE, this::staysStable);
         for (VipWatch watch : watches.values()) {
             assertThat(watch.longestOverlapSince(restored))
-                    .as("two holders after mending: %s", watch.ownerships())
+                    .as("two owners after the repair: %s", watch.ownerships())
                     .isLessThan(longestOverlap(restored));
         }
     }
 
-    /** Whether the first keeps the addresses while so many adverts of it are said and heard that any of them could expire. */
+    /** Returns whether the first router keeps the VIPs for two lifetimes' worth of advertisements. */
     private boolean staysStable() {
         awaitStable();
         Map<String, Double> sent = new HashMap<>();
@@ -253,11 +253,11 @@ final class RouterPair {
             heard.put(instance, count(second, "holdfast_vrrp_advertisements_received_total", instance));
         });
         long adverts = 2 * LIFETIME.toMillis() / INTERVAL.toMillis();
-        // What a watch has read late is no event of now.
+        // Ignore earlier events that a watch records late.
         Instant quiet = Instant.now().plus(NOISE);
         if (first.isHoldfast() || second.isHoldfast()) {
             Await.until(
-                    "the first to say, and the second to hear, %d more adverts of each family".formatted(adverts),
+                    "the first to send, and the second to receive, %d more adverts of each family".formatted(adverts),
                     LIMIT,
                     () -> INSTANCES.stream()
                             .allMatch(instance -> (!first.isHoldfast()
@@ -275,8 +275,8 @@ final class RouterPair {
     }
 
     /**
-     * Two owners know of each other after an advert. Where a busy machine did not let one of them run, the kernel takes the
-     * addresses away from it, or it lets go by itself once it runs again.
+     * Returns how long two owners may overlap. They normally hear each other within one interval. If a busy machine has
+     * stalled one of them, its VIPs remain until they expire or until it runs again.
      */
     private Duration longestOverlap(Instant since) {
         return INTERVAL.plus(BUSY).plus(hasOneSlept(since) ? LIFETIME : Duration.ZERO);
@@ -298,7 +298,10 @@ final class RouterPair {
         return rival.isHoldfast() ? rival.agent().metric(metric, "vrrp_instance", instance) : 0;
     }
 
-    /** Nobody but the first has ever held an address since then, nor has it let go of one for longer than that. */
+    /**
+     * Asserts that only the first router has owned the VIPs since the given time, with no gap as long as
+     * {@code atMost}.
+     */
     void assertUnmovedSince(Instant since, Duration atMost) {
         for (VipWatch watch : watches.values()) {
             List<VipWatch.Ownership> holdings = watch.ownerships().stream()
@@ -315,7 +318,7 @@ final class RouterPair {
         }
     }
 
-    /** Both leave as they are told to, and nobody holds anything any more. */
+    /** Stops both routers with SIGTERM, checks Holdfast's log, and waits until the VIPs are gone. */
     void leave() {
         for (Rival rival : List.of(second, first)) {
             rival.process().signal("TERM");
@@ -327,24 +330,24 @@ final class RouterPair {
         awaitHolders(Set.of());
     }
 
-    // ---- What they say
+    // ---- Logs
 
-    /** How much a rival has printed so far, for {@link #awaitLogged}. */
+    /** Returns the number of lines that a router has logged so far, as a starting point for {@link #awaitLogged}. */
     static int printed(Rival rival) {
         return rival.process().lines().size();
     }
 
-    /** Waits until a rival has said that since then. */
+    /** Waits until a router has logged a matching line after its first {@code since} lines. */
     static void awaitLogged(Rival rival, int since, String regex) {
         Pattern pattern = Pattern.compile(regex);
         Await.until(
-                "%s to say \"%s\"".formatted(rival.host(), regex),
+                "%s to log \"%s\"".formatted(rival.host(), regex),
                 LIMIT,
                 () -> rival.process().linesFrom(since).stream()
                         .anyMatch(line -> pattern.matcher(line.text()).find()));
     }
 
-    /** Nothing in the log is an error of the program's own making. */
+    /** Asserts that the log contains no internal errors. */
     static void assertSound(Rival rival) {
         assertThat(rival.process().log())
                 .as("the log of %s", rival.host())

@@ -11,13 +11,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Everyday checks and hooks give the same results under Holdfast's unit as under keepalived's, on two equal Debians. */
+/**
+ * Runs typical check scripts and hooks under Holdfast's systemd unit and under keepalived's, on two identical Debian
+ * hosts, and requires the same results.
+ */
 @EndToEnd
 @Tag("soak")
 class ScriptRightsTest {
     private static final Duration SOON = Duration.ofSeconds(40);
 
-    /** What a process inherits. Each table has one shell command on a line, and all of them succeed under keepalived. */
+    /**
+     * Commands that show what a script inherits. Each of these tables has one shell command per line, all of which
+     * succeed under keepalived.
+     */
     private static final String INHERITED = """
             id -un; id -gn
             stat -c %a $(touch /tmp/new$$ && echo /tmp/new$$)
@@ -82,7 +88,7 @@ class ScriptRightsTest {
             worker >/dev/null 2>&1 &
             """;
 
-    /** Seen from outside the unit. */
+    /** Commands that check the hook's effects from outside the unit. */
     private static final String EFFECTS = """
             stat -c '%n %a %U' /tmp/web.state /run/web.state /root/web.state /etc/web-active.conf
             stat -c %U /var/lib/web
@@ -100,7 +106,7 @@ class ScriptRightsTest {
             findmnt -no SOURCE /srv
             """;
 
-    /** The user keepalived_script is not in /etc/passwd: only the name service knows it, as with LDAP. */
+    /** Prepares a host. The user keepalived_script is not in /etc/passwd and is only known to NSS, as with LDAP. */
     private static final String PREPARE = """
             mkdir -m 777 /var/log/results
             echo "127.0.0.1 localhost $(hostname)" > /etc/hosts
@@ -175,7 +181,7 @@ class ScriptRightsTest {
         assertThat(theirs).allMatch(row -> row.startsWith("0 "));
         assertThat(ours).containsExactlyElementsOf(theirs);
         assertThat(debian.run("journalctl", "--unit", "holdfast").out()).contains("a remark of hook");
-        // Not in the table: systemd may end keepalived's stop hook before it has run.
+        // This is not compared, because systemd may kill keepalived's stop hook before it has run.
         debian.run("test", "-e", "/var/log/stop-hook").orThrow();
         assertThat(debian.property("holdfast", "Result")).isEqualTo("success");
         assertThat(debian.run("stat", "-c", "%a", "/var/lib/holdfast").out()).isEqualTo("700\n");

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * The keepalived configurations that people come with, run as they are. The hosts get the network cards and addresses that
- * the files name; on the other hosts only what must differ is changed.
+ * Runs typical keepalived configurations unchanged. The lab hosts get the interfaces and addresses that the files name,
+ * and the files for the other hosts only change what has to differ between hosts.
  */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
@@ -39,7 +39,7 @@ class SeedConfigurationsTest {
         };
     }
 
-    /** The host of the first agent must win, and hand over to the second when it leaves, and so on to the last one. */
+    /** Asserts that the first agent wins the election, and that each agent hands over to the next when it stops. */
     private static void electsInOrder(Lab lab, String instance, String vip, List<AgentProcess> agents) {
         List<AgentProcess> left = new ArrayList<>(agents);
         while (!left.isEmpty()) {
@@ -187,7 +187,8 @@ class SeedConfigurationsTest {
             agents.add(AgentProcess.startWithKeepalivedConf(
                     host,
                     replacing(
-                                    // No API server lives here: a file stands for its health, looked at more often.
+                                    // The lab has no API server, so a file stands in for its health, and is checked
+                                    // more often.
                                     "/usr/bin/curl -s -k https://localhost:6443/healthz -o /dev/null",
                                             "/usr/bin/test -e " + flag,
                                     "interval 5", "interval 1",

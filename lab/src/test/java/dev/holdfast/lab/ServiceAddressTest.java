@@ -15,11 +15,14 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Addresses follow services, with what init and join write, and with the examples as they are shipped. */
+/**
+ * Tests that service VIPs follow their containers, using the shipped examples and the configuration that init and join
+ * write.
+ */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class ServiceAddressTest {
-    /** Longer than the agents take to move the address for a silent port. */
+    /** Longer than an unresponsive port takes to cause a failover. */
     private static final Duration WATCH = Duration.ofSeconds(20);
 
     @Test
@@ -103,7 +106,7 @@ class ServiceAddressTest {
         b.docker("exec", "app", "busybox", "touch", "/sick");
         lab.awaitSoleOwner(a.host(), address, WATCH);
         b.docker("exec", "app", "busybox", "rm", "/sick");
-        // It ignores the signal, like a program that takes long to stop.
+        // The container ignores the signal, like a program that takes a long time to stop.
         a.docker("kill", "-s", "USR1", "app");
         lab.awaitSoleOwner(b.host(), address, WATCH);
     }
@@ -144,7 +147,7 @@ class ServiceAddressTest {
         Swarm.createWebService(manager, "slip", List.of("--replicas", "0", "--label", "holdfast.address=" + ADDRESS));
         awaitStatus(agents.getFirst(), "vip-claimed-twice");
         awaitStatus(agents.getFirst(), "vip-label-misplaced");
-        // The rival's containers count too, and would keep the address on a host without nginx.
+        // The rival's containers also count as ready, and would keep the VIP on a host without nginx.
         manager.docker("service", "rm", "rival");
         site.engines()
                 .forEach(engine -> Await.until(
@@ -161,7 +164,7 @@ class ServiceAddressTest {
                             .allMatch(browser.text("#addresses")::contains));
         }
 
-        // Each of up to three moves can cut the request that is under way.
+        // The update moves the VIP up to three times, and each move can break one request in flight.
         assertThat(site.update().failed()).isLessThanOrEqualTo(3);
         assertThat(site.client().page()).endsWith(" sees " + Lab.GATEWAY);
         assertThat(site.drain().failed()).isLessThanOrEqualTo(1);
@@ -193,7 +196,7 @@ class ServiceAddressTest {
         lab.awaitSoleOwner(worker, VIP, LIMIT);
         awaitStatus(preferred, "port 80");
 
-        // Its hand-over must not keep it from preempting once it has recovered.
+        // The handover must not prevent the host from preempting once it has recovered.
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=1");
         lab.awaitSoleOwner(manager.host(), VIP, LIMIT);
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=0");

@@ -8,8 +8,8 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * Who lives from a Swarm: somebody beyond the gateway who reads a page through the virtual address, all the time. Each host serves the
- * page at its port 80, and asks another service for it by name, over the Swarm's network {@code backend}.
+ * A client on the gateway that continuously reads a page through the VIP. Each host serves the page on port 80, and
+ * builds it by calling a second service by name over the overlay network {@code backend}.
  */
 final class ServiceClient implements AutoCloseable {
     /** The names of the services, in order. */
@@ -29,7 +29,7 @@ final class ServiceClient implements AutoCloseable {
         this.reader = new PageReader(cluster.gateway(), Router.VIP, WebPages.ASK + NAME, PERIOD);
     }
 
-    /** Makes the services, and does not wait for them. */
+    /** Creates the services without waiting for them. */
     static void createServices(Dockerd manager) {
         List<String> inNetwork = List.of("--network", "backend", "--endpoint-mode", "dnsrr");
         Swarm.createWebService(manager, NAME, with(inNetwork, List.of("--replicas", Integer.toString(NAMESAKES))));
@@ -40,7 +40,7 @@ final class ServiceClient implements AutoCloseable {
         return Stream.concat(some.stream(), others.stream()).toList();
     }
 
-    /** Waits until the services are healthy and the address is there, and begins to read. */
+    /** Waits until the services are healthy, starts reading, and waits for the first page through the VIP. */
     static ServiceClient start(SwarmCluster cluster) {
         awaitAllManagers(cluster, cluster.managers().getFirst(), SwarmTrial.RAFT);
         ServiceClient client = new ServiceClient(cluster);
@@ -50,9 +50,10 @@ final class ServiceClient implements AutoCloseable {
     }
 
     /**
-     * Waits until the published port answers on each host that the leader has, and all who have the other service's name answer there.
+     * Waits until every node that the leader lists as available serves the page, and reaches all replicas of the second
+     * service.
      *
-     * @throws LabException naming the hosts where it is not so in time
+     * @throws LabException on a timeout, naming the hosts that failed
      */
     void awaitAllManagers(Dockerd leader, Duration limit) {
         awaitAllManagers(cluster, leader, limit);
@@ -65,7 +66,7 @@ final class ServiceClient implements AutoCloseable {
     private static List<String> lacking(SwarmCluster cluster, Dockerd leader) {
         List<Swarm.Node> nodes = Swarm.nodes(leader);
         if (nodes.isEmpty()) {
-            return List.of("nobody can tell which");
+            return List.of("the leader lists no nodes");
         }
         List<String> present = nodes.stream()
                 .filter(node -> node.state().equals("ready") || node.reachableManager())
@@ -78,7 +79,10 @@ final class ServiceClient implements AutoCloseable {
                 .toList();
     }
 
-    /** Asks each of these hosts at its published port for all tasks of both services, by name; returns the answers that lack one. */
+    /**
+     * Asks each host, through its published port, to call all tasks of both services by name. Returns the responses in
+     * which a task is missing.
+     */
     static List<String> unanswered(SwarmCluster cluster, List<Dockerd> present) {
         List<String> unanswered = new ArrayList<>();
         for (Host host : SwarmCluster.hosts(present)) {
@@ -95,7 +99,7 @@ final class ServiceClient implements AutoCloseable {
         return unanswered;
     }
 
-    /** How long it went without the page until now, in words. */
+    /** Returns the total and the longest outage so far in seconds, formatted for the report. */
     String without() {
         PageReader.Outage outage = reader.outageBetween(begun, Instant.now());
         return outage.total().isZero()

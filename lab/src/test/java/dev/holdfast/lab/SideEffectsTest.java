@@ -14,7 +14,10 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Where a virtual address and the rest of a host disturb each other, doctor names the cause, and its remedy works. */
+/**
+ * Tests conflicts between a VIP and the host's other network settings. In each case, doctor must name the cause, and
+ * its recommended action must work.
+ */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class SideEffectsTest {

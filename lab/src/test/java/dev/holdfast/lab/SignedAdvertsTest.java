@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Adverts with an HMAC: who has the key is heard, who has not is refused and harms nobody. */
+/**
+ * Tests advertisements that are signed with an HMAC. Those without a valid signature must be rejected and have no
+ * effect.
+ */
 @EndToEnd
 @Order(4)
 class SignedAdvertsTest {
@@ -89,7 +92,7 @@ class SignedAdvertsTest {
                 both + ", active-key = 1",
                 both + ", active-key = 2",
                 key(2, TWO))) {
-            // The one that must understand what the other is about to say goes first in one round and last in another.
+            // Each step is compatible with the previous one, so the order in which the hosts reload does not matter.
             backup.reload(config(b, Mode.V3_FAST, 100, step));
             master.reload(config(a, Mode.V3_FAST, 200, step));
             awaitHeard(backup, 5);
@@ -100,7 +103,7 @@ class SignedAdvertsTest {
         assertThat(backup.metric("holdfast_vrrp_rejected_total")).isZero();
     }
 
-    /** A Raspberry Pi has no clock that runs while it is off: until NTP has answered, it lives in the past. */
+    /** A Raspberry Pi has no real-time clock, so its time is in the past until NTP has corrected it. */
     @Test
     void hostWithLateClockDoesNotBecomeSecondMaster(Lab lab) {
         assumeTrue(FakeClock.library().isPresent(), "the package faketime is missing");

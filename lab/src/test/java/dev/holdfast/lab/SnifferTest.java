@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-/** Lines as tcpdump 4.99 prints them. */
+/** Tests the parser with lines in the format of tcpdump 4.99. */
 class SnifferTest {
     @Test
     void readsAdvert() {

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Heals Swarms that run the files in {@code stacks/}. The second of two managers is lost, and a worker lives that could take any task. */
+/**
+ * Recovers Swarms that run the files in {@code stacks/}. The second of two managers is lost, and a surviving worker
+ * could take any task.
+ */
 @EndToEnd
 @Tag("swarm-matrix")
 @Tag("soak")
@@ -120,7 +123,10 @@ class StacksSoakTest {
         Swarm.createNetwork(trial.manager(1), "shop_net");
     }
 
-    /** The engines, in their own mount namespaces, share a plain folder. The agents see a Gluster mount without a server there. */
+    /**
+     * Simulates shared storage. The Docker daemons share a plain directory in their own mount namespaces, while the
+     * agents see a Gluster mount without a server at the same path.
+     */
     private static void mountNas(SwarmTrial trial) throws Exception {
         Path nas = Files.createDirectory(trial.lab().directory().resolve("nas"));
         Command.run(

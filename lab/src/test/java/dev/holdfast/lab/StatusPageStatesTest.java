@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page in each state of {@code page-states.conf}, without a lab; {@code ./dev screenshots} runs it for its pictures. */
+/**
+ * Renders the status page in each state of {@code page-states.conf}, without a lab. {@code ./dev screenshots} runs this
+ * test to take its screenshots.
+ */
 @Tag("browser")
 class StatusPageStatesTest {
     private static final Path PICTURES = Path.of("target/status-page");
@@ -39,7 +42,7 @@ class StatusPageStatesTest {
 
     private static final Pattern AGO = Pattern.compile("\"@([+-]\\d+)\"");
 
-    /** Tells one state until there is another one. */
+    /** A feed that serves the most recently published state. */
     private static final class States implements Feed {
         private Version latest = new Version(0, "");
 
@@ -70,7 +73,7 @@ class StatusPageStatesTest {
         }
     }
 
-    /** No page but the front page is asked for. */
+    /** Returns a stub, because the test requests none of these pages. */
     private static Pages none() {
         return (Pages) Proxy.newProxyInstance(
                 Pages.class.getClassLoader(),

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The page as a browser shows it. */
+/** Tests the status page in a real browser. */
 @EndToEnd
 @Tag("browser")
 class StatusPageTest {
@@ -27,7 +27,10 @@ class StatusPageTest {
                 });
     }
 
-    /** Whoever looks at the address that moves has a stream to the host that is gone, and nobody tells the browser so. */
+    /**
+     * If the page was opened through the VIP, its event stream still points at the failed host after a failover, and
+     * the browser gets no error.
+     */
     @ParameterizedTest
     @Tag("soak")
     @EnumSource(names = {"V2_MULTICAST", "V3_FAST"})
@@ -87,7 +90,7 @@ class StatusPageTest {
         assertThat(browser.evaluate("document.querySelectorAll('img').length")).isEqualTo("0");
         assertThat(browser.evaluate("window.evil")).isEqualTo("undefined");
 
-        // The page stays open: what happens comes to it.
+        // The open page must update without a reload.
         a.link().cut();
         awaitText(browser, "#said", "VIP owner: b");
         awaitText(browser, "#timeline", "10.77.0.100 failed over from a to b in 0.");
@@ -99,7 +102,7 @@ class StatusPageTest {
         a.link().restore();
         awaitText(browser, "#said", "VIP owner: a");
 
-        // The agent that serves the page goes and comes back; nobody has to load it again.
+        // The page must also reconnect by itself when the agent that serves it restarts.
         assertThat(agentB.terminate()).isZero();
         awaitText(browser, "#lost", "Connection lost at");
         agentB.restart();

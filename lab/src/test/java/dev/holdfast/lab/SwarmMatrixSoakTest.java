@@ -20,16 +20,19 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** All that can happen to Swarms of 2, 3 and 5 managers: {@code ./dev soak swarm}. The small ones are {@link SwarmTrialsTest}. */
+/**
+ * The full matrix of failures in Swarms of 2, 3 and 5 managers, which {@code ./dev soak swarm} runs.
+ * {@link SwarmTrialsTest} has a short selection.
+ */
 @EndToEnd
 @Tag("soak")
 @Tag("swarm-matrix")
 @Execution(ExecutionMode.CONCURRENT)
-// The longest first, so that they do not run alone at the end.
+// Start the longest tests first, so that they do not run alone at the end.
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SwarmMatrixSoakTest {
     private static final int LEADER_LOSSES = 20;
-    /** What an agent holds unless it is told otherwise. */
+    /** The default of {@code swarm.heal.hold}. */
     private static final Duration USUAL_HOLD = Duration.ofSeconds(30);
 
     private static <T> Stream<Arguments> with(T[] scenarios, Integer... managers) {
@@ -73,7 +76,9 @@ class SwarmMatrixSoakTest {
         run("quorum lost, hosts return " + back.text, lab, Setup.of(managers).withWorkers(1), back);
     }
 
-    /** As above, but m1 stays away. A broken node leaves without stopping its tasks. */
+    /**
+     * m2 returns while m1, through which it had joined, stays away. A broken node leaves without stopping its tasks.
+     */
     @Test
     void rejoinsManagerStuckOnDeadPeer(Lab lab) throws Exception {
         run("quorum lost, a manager returns without the one that it had joined", lab, Setup.of(3), trial -> {
@@ -88,7 +93,7 @@ class SwarmMatrixSoakTest {
         });
     }
 
-    /** The MASTER still reaches its gateway, and the two others are a quorum. */
+    /** The MASTER still reaches its gateway, while the two other managers keep the quorum. */
     @Test
     void doesNotForceIfOnlySwarmNetworkFails(Lab lab) throws Exception {
         run("the Swarm's own network fails on the MASTER, the gateway is on another", lab, Setup.of(3), trial -> {
@@ -111,7 +116,9 @@ class SwarmMatrixSoakTest {
         });
     }
 
-    /** The MASTER reaches its gateway, and hears the adverts of the two others, which are a quorum. */
+    /**
+     * The MASTER reaches its gateway, and receives the advertisements of the two other managers, which keep the quorum.
+     */
     @Test
     void doesNotForceOnOneWayCut(Lab lab) throws Exception {
         run("leader's host is not heard by the other managers, but by the gateway", lab, Setup.of(3), trial -> {
@@ -123,7 +130,7 @@ class SwarmMatrixSoakTest {
             SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
             trial.assertForces(0);
             trial.agent(master).awaitRefusal("manager-may-be-blocked", SwarmTrial.SOON);
-            // Their adverts end, but their quorum lives on.
+            // Their advertisements stop, but they still have the quorum.
             others.reversed().forEach(engine -> trial.agent(engine).terminate());
             SwarmTrial.pass(Duration.ofMinutes(1));
             trial.assertForces(0);
@@ -146,7 +153,7 @@ class SwarmMatrixSoakTest {
             agent.process().kill();
             preferred.kill();
             QuorumLoss.awaitHealed(trial, trial.manager(2), Instant.now());
-            // How long a manager takes to learn of the force is chance, so keep it from learning.
+            // Block the manager port, because the time until a manager learns of the forced recovery is unpredictable.
             preferred.host().exec("iptables", "-I", "OUTPUT", "-p", "tcp", "--dport", "2377", "-j", "REJECT");
             trial.powerOn(List.of(preferred));
             agent.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
@@ -182,13 +189,13 @@ class SwarmMatrixSoakTest {
         });
     }
 
-    /** m2 has dropped its copy for that of m1, which tells m3 that its own copy is old. */
+    /** m2 has discarded its Swarm state in favor of m1's, which shows m3 that its own state is outdated. */
     @Test
     void waitsForLostHealer(Lab lab) throws Exception {
-        SwarmTrial.run("the healer is lost while the others return", lab, Setup.of(3), trial -> {
+        SwarmTrial.run("the recovering manager is lost while the others return", lab, Setup.of(3), trial -> {
             Dockerd healer = trial.manager(1);
             Dockerd last = trial.manager(3);
-            // A service that is missing without m1 would make a force due after the hold.
+            // A service that is lost with m1 gives the others a reason to force as soon as the hold time has passed.
             trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "pause"));
             Swarm.createService(healer, "single", 1);
             trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "active"));
@@ -214,7 +221,7 @@ class SwarmMatrixSoakTest {
                     SwarmTrial.REUNION,
                     () -> trial.cluster().forceCalls() > 1
                             || trial.agent(last).command("status", "localhost").contains("newer-state-unreachable"));
-            // Meanwhile m2 may try to join m1, and break. Its agent then needs two minutes to join again.
+            // Meanwhile, m2 may try to join m1 and end up broken. Its agent then needs two minutes to join again.
             SwarmTrial.pass(Duration.ofMinutes(1));
             trial.assertForces(1);
             trial.powerOn(List.of(healer));
@@ -233,15 +240,15 @@ class SwarmMatrixSoakTest {
         return engine.host().read("holdfast.conf") + "holdfast.vrrp.instances.VI_1.priority = 1\n";
     }
 
-    /** Neither host can know of the other's force. */
+    /** Neither host can know that the other has forced a new cluster. */
     @Test
     void mergesHostsThatHealedInTurn(Lab lab) throws Exception {
-        SwarmTrial.run("each host heals while the other is away", lab, Setup.of(2), trial -> {
+        SwarmTrial.run("each host recovers while the other is away", lab, Setup.of(2), trial -> {
             Dockerd first = trial.manager(1);
             Dockerd second = trial.manager(2);
             QuorumLoss.loseForGood(trial, List.of(second));
             Await.until(
-                    "m1 to finish healing",
+                    "m1 to finish the recovery",
                     SwarmTrial.RAFT,
                     () -> first.host().read("state/memory.json").matches("(?s).*\"epoch\" ?: ?1.*"));
             first.docker(
@@ -252,7 +259,7 @@ class SwarmMatrixSoakTest {
             trial.powerOn(List.of(first));
             SwarmCluster.awaitLeader(List.of(first), SwarmTrial.RAFT);
             Await.until(
-                    "the label to keep both copies",
+                    "the label to prevent the merge",
                     SwarmTrial.REUNION,
                     () -> trial.managers().stream()
                             .anyMatch(engine -> trial.agent(engine)
@@ -267,7 +274,7 @@ class SwarmMatrixSoakTest {
         });
     }
 
-    /** Three time-outs would take 84 s. */
+    /** Waiting for three timeouts would take 84 s. */
     @Test
     void movesAddressOffHungDockerAfterOneTimeout(Lab lab) throws Exception {
         run("the MASTER's engine hangs, with track.swarm", lab, Setup.of(3), trial -> {
@@ -284,7 +291,7 @@ class SwarmMatrixSoakTest {
         });
     }
 
-    /** One task with a port in host mode has moved away from the MASTER. */
+    /** The only task of a service with a host-mode port runs on a host other than the MASTER. */
     @Test
     void reportsPortMissingAtAddress(Lab lab) throws Exception {
         SwarmTrial.run(

@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Where there is no engine to speak of, the agent names it and the VIP does not care. */
+/** Tests that the agent reports why it cannot reach Docker, and that the VIP is not affected. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class SwarmStatesTest {
-    /** A whole configuration with healing against that engine. */
+    /** Returns a complete configuration with self-healing enabled for the given Docker host. */
     static String config(Host host, int priority, String dockerHost, String inSwarm) {
         return """
                 holdfast {
@@ -42,7 +42,8 @@ class SwarmStatesTest {
         agent.process().awaitLine("DOCKER_DOWN", LIMIT);
         agent.process().awaitLine(refusal, LIMIT);
         assertThat(agent.log()).doesNotContain("\tat ");
-        // Not at once: on a busy machine it may have slept for longer than its Master_Down, and then listens first.
+        // Wait instead of asserting. On a busy machine, the agent may have stalled for longer than
+        // Master_Down_Interval, after which it listens as BACKUP first.
         agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         lab.awaitSoleOwner(host, Router.VIP, LIMIT);
     }
@@ -60,7 +61,7 @@ class SwarmStatesTest {
         refusesToHeal(lab, a, "unix://" + socket, "docker-unavailable");
     }
 
-    /** A socket file without a listener: what a killed engine leaves. */
+    /** Creates a socket file without a listener, like the one that a killed Docker daemon leaves behind. */
     private static Path deadSocket(Host host) throws IOException {
         Path socket = host.directory().resolve("dead.sock");
         try (var server = java.nio.channels.ServerSocketChannel.open(java.net.StandardProtocolFamily.UNIX)) {
@@ -86,8 +87,8 @@ class SwarmStatesTest {
         LabProcess agent = a.start(
                 "hardened",
                 "setpriv",
-                // Root ignores file modes unless it has lost that power, as in a hardened service unit. What it may do
-                // is read: a clone can be in a home that is closed to others.
+                // Root ignores file modes unless it lacks CAP_DAC_OVERRIDE, as in a hardened unit. Keep read access,
+                // because the repository may be in a private home directory.
                 "--bounding-set=-all,+net_raw,+net_admin,+sys_nice,+dac_read_search",
                 AgentProcess.executable().toString(),
                 "run",

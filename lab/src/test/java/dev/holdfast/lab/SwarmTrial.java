@@ -14,27 +14,30 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One trial of healing: a filled Swarm of real engines, an {@link AgentCluster} on its hosts ({@code m1} has the highest priority, and so
- * the address), something bad that happens to it, and what came of it. That goes into the {@link MatrixReport}, whether
- * the trial went well or not.
+ * The fixture for one end-to-end test of self-healing. It starts a Swarm of real Docker daemons with some services and
+ * other objects, and an {@link AgentCluster} in which {@code m1} has the highest priority and owns the VIP. It then
+ * runs a failure scenario, and adds the result to the {@link MatrixReport}, whether it passed or failed.
  */
 final class SwarmTrial {
     static final Duration SOON = Duration.ofSeconds(20);
-    /** An election takes 10 to 20 s, and so does noticing the loss of a leader or a quorum before it; the machine is busy. */
+    /**
+     * The time allowed for Raft to notice a lost leader and to elect a new one. Each takes 10 to 20 s, or longer on a
+     * busy machine.
+     */
     static final Duration RAFT = Duration.ofSeconds(90);
-    /** Longer than the last host of a cold boot takes to come, and shorter than a trial may. */
+    /** Longer than the last host of a cold boot takes to start, but short enough for a test. */
     static final Duration BOOT_GRACE = Duration.ofSeconds(90);
-    /** Within this after its hosts are back, a Swarm has all its managers again. */
+    /** The time allowed for all managers to rejoin after their hosts have returned. */
     static final Duration REUNION = Duration.ofMinutes(3);
 
     private static final String SECOND_VIP = "10.77.0.101";
 
     /**
-     * What is to be tried.
+     * The cluster that a trial starts with.
      *
-     * @param hold of healing
-     * @param proxies whether somebody stands between each agent and its engine: {@link #proxy}
-     * @param served whether there are services that talk to each other, and a client that lives from them
+     * @param hold the value of {@code swarm.heal.hold}
+     * @param proxies whether each agent reaches Docker through a {@link SwarmTrial#proxy proxy}
+     * @param served whether a {@link ServiceClient} and its services run during the trial
      */
     record Setup(int managers, int workers, Duration hold, boolean proxies, boolean served) {
         static Setup of(int managers) {
@@ -58,7 +61,7 @@ final class SwarmTrial {
         }
     }
 
-    /** What happens in a trial; may fail as any test does. */
+    /** The steps and assertions of a trial. */
     @FunctionalInterface
     interface Scenario {
         void tell(SwarmTrial trial) throws Exception;
@@ -84,7 +87,7 @@ final class SwarmTrial {
             ServiceClient.createServices(cluster.managers().getFirst());
             services.addAll(0, ServiceClient.SERVICES);
         }
-        this.before = Await.value("the Swarm to show all that was made in it", Await.LIMIT, () -> {
+        this.before = Await.value("the Swarm to show all objects that were created", Await.LIMIT, () -> {
             Contents made = Contents.of(cluster.managers().getFirst());
             return made.equals(new Contents(
                                     made.cluster(),
@@ -103,7 +106,7 @@ final class SwarmTrial {
         this.client = setup.served() ? ServiceClient.start(cluster) : null;
     }
 
-    /** Runs a trial and notes what came of it. */
+    /** Runs a trial and reports its result. */
     static void run(String name, Lab lab, Setup setup, Scenario scenario) throws Exception {
         SwarmTrial trial = new SwarmTrial(lab, setup);
         String result = "ok";
@@ -119,7 +122,7 @@ final class SwarmTrial {
         }
     }
 
-    /** Those who lead in the end. One that was left out, and is back, may cost the others their leader for a moment. */
+    /** Returns the final leaders. It retries, because a returning manager may briefly leave the Swarm without one. */
     private List<Dockerd> lastLeaders() {
         List<Dockerd> leaders = SwarmCluster.leaders(cluster.managers());
         Instant end = Instant.now().plus(SOON);
@@ -130,7 +133,7 @@ final class SwarmTrial {
         return leaders;
     }
 
-    /** The services are healthy in the end, wherever there is one Swarm in the end. */
+    /** Asserts that the services are reachable, provided that the trial has a client and ends with a single leader. */
     private void assertServed() {
         List<Dockerd> leaders = client == null ? List.of() : lastLeaders();
         if (client != null && leaders.size() == 1) {
@@ -140,7 +143,7 @@ final class SwarmTrial {
         }
     }
 
-    /** An agent restarts its engine only for the damage of a force. */
+    /** Asserts that no agent has restarted Docker, unless there was a forced recovery. */
     private void assertNoNeedlessRestart() {
 
         agents.forEach((engine, agent) -> agent.host()
@@ -237,35 +240,40 @@ final class SwarmTrial {
                         SECOND_VIP);
     }
 
-    /** Adds a second virtual address, whose MASTER is this host. */
+    /** Adds a second VIP, and makes the given host its MASTER. */
     void shareLoadWith(Dockerd engine) {
         secondMaster = engine;
         cluster.engines().forEach(each -> configure(each, ""));
         lab.awaitSoleOwner(engine.host(), SECOND_VIP, Await.LIMIT);
     }
 
-    /** Gives a host another address in the place of its own. */
+    /** Replaces a host's IP address. */
     void move(Dockerd engine, String address) {
         Host host = engine.host();
         host.exec("ip", "addr", "del", host.address() + "/24", "dev", host.interfaceName());
         host.exec("ip", "addr", "add", address + "/24", "dev", host.interfaceName());
     }
 
-    /** Gives an agent other keys in its section {@code swarm}, in place of those from before. */
+    /**
+     * Reloads an agent with additional settings in its {@code swarm} section, which replace those of any earlier call.
+     */
     void configure(Dockerd engine, String swarm) {
         agent(engine).reload(config(engine, swarm));
     }
 
-    /** Lets a host with a sick engine be MASTER, to see what it does then. Holds until the next {@link #configure}. */
+    /**
+     * Disables Swarm tracking until the next {@link #configure}, so that a host can be MASTER although its Docker is
+     * unhealthy.
+     */
     void stopTracking(Dockerd engine) {
         agent(engine).reload(engine.host().read("holdfast.conf") + "holdfast.vrrp.instances.VI_1.track.swarm = off\n");
     }
 
-    /** Who stands between this engine and its agent, if the setup says that somebody does. */
+    /** Returns the proxy in front of a Docker daemon. It requires {@link Setup#withProxies}. */
     EngineProxy proxy(Dockerd engine) {
         EngineProxy proxy = proxies.get(engine);
         if (proxy == null) {
-            throw new LabException("nobody stands before the engine of " + engine.host());
+            throw new LabException("there is no proxy for Docker on " + engine.host());
         }
         return proxy;
     }
@@ -314,7 +322,7 @@ final class SwarmTrial {
 
     // ---- power
 
-    /** Takes the power from all hosts at once. */
+    /** Cuts the power to all hosts at once. */
     void powerOff() {
         agents.values().forEach(agent -> agent.process().kill());
         cluster.engines().forEach(engine -> engine.process().kill());
@@ -322,14 +330,14 @@ final class SwarmTrial {
         cluster.engines().forEach(Dockerd::kill);
     }
 
-    /** Gives the hosts of these engines power again; all of them at the same time. */
+    /** Powers on the given hosts at the same time. */
     void powerOn(List<Dockerd> engines) {
         engines.forEach(engine -> engine.relaunch(lab));
         engines.forEach(Dockerd::awaitReady);
         engines.forEach(engine -> agent(engine).restart());
     }
 
-    /** How long it may take a host that boots alone to heal, from its power on. */
+    /** Returns how long a host that boots alone may take to recover the Swarm, counted from power-on. */
     Duration bootLimit() {
         return BOOT_GRACE.plus(hold()).plus(RAFT);
     }
@@ -352,26 +360,26 @@ final class SwarmTrial {
         return cluster.managers();
     }
 
-    /** The manager by its number, from 1 on. */
+    /** Returns a manager by its number, starting at 1. */
     Dockerd manager(int number) {
         return cluster.managers().get(number - 1);
     }
 
-    /** All managers but these. */
+    /** Returns all managers except the given ones. */
     List<Dockerd> managersBut(List<Dockerd> left) {
         return cluster.managers().stream()
                 .filter(engine -> !left.contains(engine))
                 .toList();
     }
 
-    // ---- what time it took, and other remarks
+    // ---- timings and remarks
 
-    /** Notes how long something took. */
+    /** Records the duration of a phase for the report. */
     void took(String what, Duration time) {
         seconds.put(what, Math.round(time.toMillis() / 100.0) / 10.0);
     }
 
-    /** The same, from then until now. */
+    /** Records and returns the duration of a phase that ends now. */
     Duration took(String what, Instant since) {
         Duration time = Duration.between(since, Instant.now());
         took(what, time);
@@ -382,7 +390,7 @@ final class SwarmTrial {
         remarks.add(text);
     }
 
-    /** When an agent first logged such a line after that moment; empty if it has not. */
+    /** Returns when an agent first logged a matching line after the given time, or empty if it has not. */
     Optional<Instant> logged(Dockerd engine, Instant since, Predicate<String> fits) {
         return agent(engine).process().lines().stream()
                 .filter(line -> !line.at().isBefore(since) && fits.test(line.text()))
@@ -390,27 +398,27 @@ final class SwarmTrial {
                 .findFirst();
     }
 
-    // ---- what must hold
+    // ---- assertions
 
-    /** Goes on only after whoever wanted to force has had the time to: the hold, and some looks at the engine. */
+    /** Waits for the hold time and a few polls, and asserts that no agent has forced a new cluster meanwhile. */
     void waitOutHold() {
         long forces = cluster.forceCalls();
         pass(hold().plusSeconds(6));
         assertThat(cluster.forceCalls()).as("force calls after the hold").isEqualTo(forces);
     }
 
-    /** Lets time go by, where the trial is about what happens in it. */
+    /** Lets time pass, for scenarios in which the duration itself is under test. */
     static void pass(Duration time) {
         Await.holdsFor("time to pass", time, () -> true);
     }
 
-    /** How many force calls the engines have received, and the agents' journals own up to. */
+    /** Asserts the number of force calls, both in the Docker daemons' logs and in the agents' journals. */
     void assertForces(long wanted) {
         assertThat(cluster.forceCalls()).as("force calls that engines received").isEqualTo(wanted);
         assertThat(attempts()).as("force calls in the journals").isEqualTo(wanted);
     }
 
-    /** How many force calls the journals of all agents name, those aside that were taken back before the call. */
+    /** Counts the force calls in all agents' journals, except those that were canceled before they were sent. */
     long attempts() {
         return agents.values().stream()
                 .mapToLong(agent -> count(agent, "\"event\":\"attempt\"") - count(agent, "\"result\":\"cancelled\""))
@@ -425,19 +433,22 @@ final class SwarmTrial {
                 .count();
     }
 
-    /** Waits for the full number of managers behind one leader, with everything in it, and notes how long it took. */
+    /** Waits until all managers follow one leader and no object is missing, and records how long that took. */
     void assertRecovered(Instant since) {
         Dockerd leader = cluster.awaitAllManagers(REUNION.minus(Duration.between(since, Instant.now())));
         took("healthy", since);
         assertKept(leader);
     }
 
-    /** Everything that was made before is still there, and so is the cluster itself. What is lost does not come back. */
+    /** Asserts that the Swarm still has its cluster ID and all of its original objects. */
     void assertKept(Dockerd leader) {
         Await.untilEqual("what " + leader.host() + " has left", Await.LIMIT, () -> kept(Contents.of(leader)), "all");
     }
 
-    /** The services of the whole Swarm. A returning manager may start an election, during which no engine lists any. */
+    /**
+     * Returns the Swarm's services. It retries, because a returning manager may start an election, during which none
+     * are listed.
+     */
     List<String> services() {
         return Await.value("a leader to list the services", Await.LIMIT, () -> {
             List<String> names = Swarm.services(cluster.awaitAllManagers(Await.LIMIT));

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * One trial of each kind that {@link HealingTest} does not have, several of them with the same Swarm; the others take longer
- * than a test run has, and are in {@link SwarmMatrixSoakTest}.
+ * Runs one trial of each kind that {@link HealingTest} does not cover, reusing a Swarm where possible. The others take
+ * too long for a normal test run, and are in {@link SwarmMatrixSoakTest}.
  */
 @EndToEnd
 @Order(2)

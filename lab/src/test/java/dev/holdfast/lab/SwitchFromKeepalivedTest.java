@@ -15,8 +15,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Hosts that run keepalived get the package, and somebody presses Enter at each question of {@code holdfast init}.
- * {@code -Dholdfast.switch.conf=FILE} and {@code -Dholdfast.switch.notify=FILE} try other files of the same form.
+ * Installs the package on hosts that run keepalived, and accepts the default at each prompt of {@code holdfast init}.
+ * To try other files of the same form, set {@code -Dholdfast.switch.conf=FILE} and
+ * {@code -Dholdfast.switch.notify=FILE}.
  */
 @EndToEnd
 @Tag("soak")
@@ -52,7 +53,7 @@ class SwitchFromKeepalivedTest {
         lab.awaitSoleOwner(first.host(), Router.VIP, SOON);
         for (Debian host : hosts.reversed()) {
             assertThat(init(host)).contains("forces a new Swarm cluster", "skips this hook", "echo (notify.sh:");
-            // keepalived did run the hook.
+            // This also proves that keepalived ran the hook, because rm fails if the log is missing.
             host.run("rm", HOOK_LOG).orThrow();
         }
         for (Debian host : hosts) {
@@ -74,7 +75,7 @@ class SwitchFromKeepalivedTest {
         lab.awaitSoleOwner(first.host(), Router.VIP, HEALED);
         assertThat(swarm.forceCalls()).isZero();
 
-        // While every service runs, healing is in no hurry. So one runs only on the hosts that get lost.
+        // Holdfast postpones a recovery while all services are running, so start one on the hosts that will be lost.
         Swarm.setAvailability(third, "m3", "pause");
         Swarm.createService(third, "app", 1);
         Await.until("app to run", SOON, () -> runsApp(first) || runsApp(second));

@@ -18,13 +18,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The main promise, with every way to run the protocol and with keepalived on either side; how fast it is, the bench tells. */
+/**
+ * Tests failover in several protocol modes, with keepalived on either side. The benchmarks measure its speed precisely.
+ */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class TakeOverTest {
     private static final int HIGH = 200;
     private static final int LOW = 100;
-    /** For a process to run at all, and for its note of it in a test's records, on a busy machine. */
+    /** The allowance for scheduling delays and for recording an event, on a busy machine. */
     private static final Duration NOISE = Duration.ofSeconds(2);
 
     enum Program {
@@ -34,7 +36,7 @@ class TakeOverTest {
 
     static Stream<Arguments> pairs() {
         List<Arguments> pairs = new ArrayList<>();
-        // The other modes are RealPeersTest's, which measures nothing.
+        // RealPeersTest covers the other modes, without checking the timing.
         for (Mode mode : List.of(Mode.V2_MULTICAST, Mode.V2_PASS, Mode.V2_UNICAST, Mode.V3_FAST)) {
             pairs.add(Arguments.of(mode, Program.HOLDFAST, Program.HOLDFAST));
             pairs.add(Arguments.of(mode, Program.HOLDFAST, Program.KEEPALIVED));
@@ -70,24 +72,25 @@ class TakeOverTest {
                 LIMIT,
                 () -> client.neighbor(Router.VIP).equals(Optional.of(b.mac())));
 
-        // What was said before b's first word is in the records then, too.
+        // Once the sniffer has recorded b's first advertisement, it has recorded all earlier packets too.
         Await.until(
                 "the first advert of b", LIMIT, () -> sniffer.lastAdvertOf(b).isPresent());
         Instant lastHeard = sniffer.lastAdvertOf(a).orElseThrow().at();
         Duration masterDown = Duration.ofMillis(mode.masterDownMillis(LOW));
         assertThat(Duration.between(lastHeard, taken))
-                .as("from the last advert heard to the take-over")
+                .as("from the last advert heard to the failover")
                 .isBetween(masterDown.minusMillis(20), masterDown.plus(NOISE));
         assertThat(lab.ownersOf(Router.VIP)).as("a is cut off and cannot know").containsExactly(a, b);
 
         Instant restored = a.link().restore();
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         assertThat(watch.longestOverlapSince(restored))
-                .as("two holders after mending: %s", watch.ownerships())
+                .as("two owners after the repair: %s", watch.ownerships())
                 .isLessThan(Duration.ofMillis(mode.intervalMillis).plus(NOISE));
         if (first == Program.HOLDFAST && second == Program.HOLDFAST) {
-            // A MASTER that never heard of its rival has no reason to announce again. Ours tells it when giving way;
-            // keepalived does so with higher_prio_send_advert alone, and leaves clients to their own ageing of entries.
+            // A MASTER that never heard its rival has no reason to announce the VIP again. Holdfast therefore sends a
+            // last advertisement when it yields. keepalived only does so with higher_prio_send_advert, and otherwise
+            // clients have to wait until their ARP entries expire.
             Await.until(
                     "the client to send to a",
                     LIMIT,
@@ -119,15 +122,14 @@ class TakeOverTest {
         for (int round = 0; round < 6; round++) {
             a.link().cut();
             Await.until("answers of b", LIMIT, () -> probe.currentResponder().equals(Optional.of("b")));
-            // Adverts go out each 100 ms on both sides, and which of them is the first to get through is left to
-            // chance.
+            // Both sides advertise every 100 ms, so a random delay varies whose advertisement gets through first.
             Duration anyPhase = Duration.ofMillis(100 + random.nextInt(100));
             Await.holdsFor("b holds the address", anyPhase, () -> b.holds(Router.VIP));
             Instant restored = a.link().restore();
             Await.until("answers of a", LIMIT, () -> probe.currentResponder().equals(Optional.of("a")));
-            // A client that nobody tells where the address is goes on asking the old host for more than 5 s.
+            // Without a gratuitous ARP, the client would keep sending to the old host for more than 5 s.
             assertThat(probe.longestGapSince(restored).length())
-                    .as("round %d: without an answer after mending", round)
+                    .as("round %d: the outage after the repair", round)
                     .isLessThan(Duration.ofMillis(Mode.V3_FAST.intervalMillis).plus(NOISE));
         }
     }

@@ -67,7 +67,7 @@ class TcpConnectionsTest {
         }
     }
 
-    /** With an IPv4 socket for an IPv4 address, as Docker does. */
+    /** Connects with an IPv4 socket if the address is IPv4, as Docker does. */
     private static SocketChannel connect(InetSocketAddress to) throws IOException {
         SocketChannel channel = SocketChannel.open(
                 to.getAddress() instanceof Inet4Address ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6);

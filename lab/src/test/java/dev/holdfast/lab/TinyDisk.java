@@ -10,14 +10,17 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Run-dir and state-dir on file systems of their own, small enough to fill, that this agent alone sees. */
+/** Puts an agent's run and state directories on private file systems that are small enough to fill. */
 final class TinyDisk {
     private static final String FILLER = "filler";
     private static final int PAGE = 4096;
 
     private TinyDisk() {}
 
-    /** Mounts them in a mount namespace of the agent's own; the kernel removes them with the process. */
+    /**
+     * Returns launch options that mount the file systems in the agent's own mount namespace, which ends with the
+     * process.
+     */
     static LaunchOptions around(Host host) {
         String mounts = AgentProcess.directories(host).stream()
                 .map(folder -> "mkdir -p %s && mount -t tmpfs -o size=256k tmpfs %s && ".formatted(folder, folder))
@@ -27,12 +30,12 @@ final class TinyDisk {
                 List.of());
     }
 
-    /** A file or folder of the host as the agent sees it. */
+    /** Resolves a path in the agent's mount namespace. */
     private static Path seenBy(AgentProcess agent, Path path) {
         return Path.of("/proc/" + agent.process().pid() + "/root" + path);
     }
 
-    /** Leaves no room for anything. */
+    /** Fills both file systems. */
     static void fill(AgentProcess agent) {
         for (Path folder : AgentProcess.directories(agent.host())) {
             try (OutputStream out = Files.newOutputStream(seenBy(agent, folder.resolve(FILLER)))) {
@@ -59,7 +62,7 @@ final class TinyDisk {
         }
     }
 
-    /** The agent's {@code state} file. */
+    /** Returns the content of the agent's {@code state} file, or an empty string if it cannot be read. */
     static String stateFile(AgentProcess agent) {
         try {
             return Files.readString(seenBy(agent, agent.host().directory().resolve("run/state")), StandardCharsets.UTF_8);

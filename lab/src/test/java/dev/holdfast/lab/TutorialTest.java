@@ -135,7 +135,7 @@ class TutorialTest {
             Host host = lab.host("cube0" + (i + 1), "eth0", "192.168.1." + (60 + i) + "/24");
             host.exec("ip", "route", "add", "default", "via", COMPUTER);
             Debian debian = Debian.bootWithDocker(Dockerd.start(host, lab), lab, DebianRoot.of("trixie", "sudo"));
-            // systemd has taken the name from the shared file system.
+            // systemd has set the host name from the file system that all lab hosts share.
             debian.run("hostname", host.name()).orThrow();
             debian.write("/etc/hosts", "127.0.0.1 localhost " + host.name() + "\n" + COMPUTER + " ntfy.lan\n");
             Files.copy(deb, host.directory().resolve("debian/upper").resolve(deb.getFileName()));

@@ -17,11 +17,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A device on the LAN that lacks the secret has no say among hosts that init and join have set up. */
+/** Tests that a device on the LAN without the cluster token cannot influence hosts that init and join have set up. */
 @EndToEnd
 class UnauthenticatedDeviceTest {
 
-    /** The name of the {@link LyingAgent}, and what the stranger tries to get into a status. */
+    /** The name of the {@link LyingAgent}, which must never appear in any output of the real agents. */
     private static final String WORD = "liar";
 
     @Test
@@ -50,7 +50,7 @@ class UnauthenticatedDeviceTest {
         SwarmTrial.run("a stranger on the LAN", lab, SwarmTrial.Setup.of(2), trial -> {
             Dockerd survivor = trial.manager(2);
             attack(lab, trial.managers().stream().map(trial::agent).toList());
-            // A router that is heard and answers nothing looks like a one-way cut.
+            // A router that advertises but answers no ARP request looks like a one-way network failure.
             Host deaf = lab.host("deaf");
             deaf.exec("ip", "link", "set", "eth0", "arp", "off");
             advertise(lab, deaf, trial.agent(survivor), 1, 0);
@@ -111,7 +111,7 @@ class UnauthenticatedDeviceTest {
                 assertThat(agent.httpStatus("/api/v1/" + path)).isEqualTo(404);
             }
             Await.until(
-                    "its adverts and its certificate to be refused",
+                    "its adverts and its certificate to be rejected",
                     SwarmTrial.RAFT,
                     () -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_missing") > 0
                             && agent.status().at("/peers/refused/wrong-token").asInt() > 0);
@@ -119,7 +119,7 @@ class UnauthenticatedDeviceTest {
         return asked;
     }
 
-    /** Sends adverts that lack nothing but the signature. */
+    /** Keeps sending advertisements that are valid except that they are unsigned. */
     private static void advertise(Lab lab, Host from, AgentProcess like, int... priorities) {
         JsonNode instance = like.status().at("/instances/0");
         RawVrrp raw = RawVrrp.open(from);

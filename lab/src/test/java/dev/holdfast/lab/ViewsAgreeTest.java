@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** What one of doctor, status and the page calls wrong, none calls well. */
+/** Tests that doctor, status and the status page all report the same problems. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class ViewsAgreeTest {

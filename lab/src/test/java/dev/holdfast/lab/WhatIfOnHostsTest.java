@@ -19,7 +19,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Random faults come out as {@code holdfast whatif} said before. */
+/** Tests that random host failures have the outcome that {@code holdfast whatif} predicted. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class WhatIfOnHostsTest {

@@ -10,13 +10,13 @@ import java.util.List;
 import javax.net.ssl.SSLSocket;
 
 /**
- * Speaks to an agent as one who has a secret, the right one or another, and says what it likes. In this package, for nobody else makes the
- * certificates.
+ * A raw client of the peer channel that sends arbitrary messages, using the right secret or a wrong one. It is in this
+ * package because the class that creates the certificates is package-private.
  */
 public final class Insider {
     private final TlsIdentity identity;
 
-    /** One that has this secret, as a file would hold it. */
+    /** Creates a client with the given secret, in the format of the secret file. */
     public Insider(String name, String secret) {
         try {
             identity = new TlsIdentity(name, List.of(ClusterSecret.parse(secret)));
@@ -25,18 +25,18 @@ public final class Insider {
         }
     }
 
-    /** Shakes hands over the connection, and throws if that is refused. */
+    /** Performs the TLS handshake on the socket, and throws if the agent rejects it. */
     public SSLSocket shakeHands(Socket socket, InetSocketAddress address) throws IOException {
         SSLSocket tls = (SSLSocket) identity.context()
                 .getSocketFactory()
                 .createSocket(socket, address.getAddress().getHostAddress(), address.getPort(), true);
         tls.startHandshake();
-        // The greeting.
+        // Skip the agent's greeting.
         tls.getInputStream().readNBytes(8);
         return tls;
     }
 
-    /** Sends a message, whatever it is. */
+    /** Sends a message without validating it. */
     public static void say(SSLSocket tls, String message) throws IOException {
         byte[] text = message.getBytes(StandardCharsets.UTF_8);
         DataOutputStream out = new DataOutputStream(new java.io.BufferedOutputStream(tls.getOutputStream(), 1 << 17));

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** That the instruments work; what they show is not judged here. */
+/** Checks that the benchmarks run and produce plausible values, without comparing them with their goals. */
 @Tag("e2e")
 class FiguresTest {
     private static final Plan SHORTEST = new Plan(

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ReportTest {
-    /** Never measured: its readings are given. */
+    /** A benchmark that is never run, because the test supplies its readings. */
     private record GivenFigure() implements Benchmark {
         @Override
         public String key() {

@@ -36,7 +36,7 @@ class ManualPolicyTest {
                 .contains(
                         "Holdfast does not recover the quorum automatically, because the policy on h3 is manual."
                                 + " It raises a critical alert and waits for you to run sudo holdfast heal now on a surviving manager.");
-        // Losing the catalog makes a forced recovery worthwhile, so the policy guarded would not wait for the hosts.
+        // Losing the catalog makes a forced recovery worthwhile, so the guarded policy would not wait for the hosts.
         new Nemesis(cluster, checker).run(Step.parse("catalog h2"));
 
         List<Dockerd> lost = List.of(testbed.engine("h1"), testbed.engine("h2"));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Hosts return after Swarm has given them up, in the shop of the chaos soak. */
+/** Tests hosts that return after Swarm has marked them Down, using the shop application of the chaos soak test. */
 @EndToEnd
 @Order(1)
 class ReturnTest {

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Has both read the same file. */
+/** Lets keepalived and Holdfast parse the same file, and compares the resulting settings. */
 final class Comparison {
     private static final String NOTHING = "-";
 
@@ -27,17 +27,17 @@ final class Comparison {
         keepalived = new KeepalivedReader(folder, moreInterfaces);
     }
 
-    /** Why keepalived does not run a file; empty if it does. */
+    /** Returns the reason why keepalived rejects a file, or empty if it accepts the file. */
     Optional<String> keepalivedRefusal(String text) {
         return keepalived.read(write(text)).refusal();
     }
 
-    /** Everything that differs and is not among the {@link KnownDifferences}. */
+    /** Returns all differences that are not among the {@link KnownDifferences}. */
     List<Difference> of(String text) {
         Path conf = write(text);
         Reading theirs = keepalived.read(conf);
         if (theirs.refusal().isPresent()) {
-            // Nobody runs such a file: what becomes of it is ours to choose.
+            // No user can be running a file that keepalived rejects, so Holdfast may treat it in any way.
             return List.of();
         }
         Reading ours = HoldfastReader.read(conf);
@@ -60,7 +60,7 @@ final class Comparison {
         for (String name : names) {
             String owner = owner(name);
             if (!owners.contains(owner)) {
-                // Where one of them has no such instance, there is no more to say.
+                // If only one program has this instance, group or script, report that instead of each of its settings.
                 boolean there = theirs.containsKey(name);
                 differences.add(new Difference(
                         owner + ": " + owner.replaceFirst("(^group|^script)? .*", "$1") + " exists",
@@ -98,7 +98,7 @@ final class Comparison {
         }
     }
 
-    /** The shortest text of some of its lines that still differs in this. */
+    /** Removes as many lines as possible while the file still shows the given kind of difference. */
     String shrink(String text, String kind) {
         List<String> lines = new ArrayList<>(List.of(text.split("\n", -1)));
         for (int size = lines.size() / 2; size > 0; size /= 2) {

@@ -3,15 +3,16 @@ package dev.holdfast.lab.conf;
 /**
  * One setting that keepalived and Holdfast read differently.
  *
- * @param setting its name, with the instance's; {@link #REFUSED} if only one of them runs the file
+ * @param setting the setting's name, prefixed with its instance, or {@link #REFUSED} if only keepalived accepts the
+ *     file
  */
 record Difference(String setting, String keepalived, String holdfast) {
     static final String REFUSED = "refused";
 
-    /** What differs, whichever instance it is of. */
+    /** Returns the kind of difference, which is the same for all instances. */
     String kind() {
         return setting.equals(REFUSED)
-                // Without the place and the names: what it is that Holdfast does not take.
+                // Strip the location and the names, which leaves the reason for Holdfast's rejection.
                 ? REFUSED
                         + holdfast.lines()
                                 .findFirst()

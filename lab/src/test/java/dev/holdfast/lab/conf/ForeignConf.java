@@ -13,16 +13,16 @@ final class ForeignConf {
 
     private ForeignConf() {}
 
-    /** Replaces the program of each script and hook by {@code true}. Quotes and arguments stay. */
+    /** Replaces the program of each script and hook with {@code true}, and keeps its quotes and arguments. */
     static String withStubs(String text) {
         return text.replaceAll(COMMAND + "/[^\\s\"';]+", "$1/usr/bin/true")
                 .replaceAll(COMMAND + "\\w[\\w.-]*", "$1true")
-                // keepalived needs IPVS in the kernel for the first, and a writable folder for the second.
+                // keepalived needs IPVS in the kernel for the first, and a writable directory for the second.
                 .replaceAll("lvs_sync_daemon.*", "")
                 .replaceAll("(?m)^(\\h*file\\h+\"?)/\\S*/", "$1/run/");
     }
 
-    /** The interfaces that must exist for keepalived to start. */
+    /** Returns the interfaces that must exist for keepalived to start. */
     static List<String> interfaces(String text) {
         return Stream.concat(
                         DEVICE.matcher(text).results(), TRACKED.matcher(text).results())

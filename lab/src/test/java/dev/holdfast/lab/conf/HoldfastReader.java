@@ -30,7 +30,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** How Holdfast reads a file: what its engine would run, in keepalived's words. */
+/** Loads a keepalived.conf with Holdfast, and describes the resulting settings in the format of keepalived's dump. */
 final class HoldfastReader {
     private static final Map<Integer, String> SCOPES = Map.of(200, "site", 253, "link", 254, "host", 255, "nowhere");
 
@@ -164,10 +164,10 @@ final class HoldfastReader {
         return lines(hooks, hook -> command(hook.command().argv(), hook.user()));
     }
 
-    /** The generator knows two users. */
+    /** Formats a command with its user's IDs. {@link RandomConf} only uses the users root and nobody. */
     private static String command(List<String> argv, Optional<String> user) {
         String ids = user.orElse("root").matches("root(:root)?") ? "0:0" : "65534:65534";
-        // keepalived looks a name up on the path before it starts.
+        // keepalived resolves a bare program name through PATH when it starts.
         List<String> words = argv.getFirst().equals("/usr/bin/env") ? argv.subList(1, argv.size()) : argv;
         if (words.size() == 3 && words.getLast().startsWith("<")) {
             return words.getLast() + ", uid:gid " + ids;

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Whatever keepalived runs means the same to Holdfast, setting by setting, but for the {@link KnownDifferences}. */
+/**
+ * Checks that Holdfast reads every file that keepalived accepts with the same settings, except for the
+ * {@link KnownDifferences}.
+ */
 @Tag("e2e")
 class KeepalivedConfTest {
     private static final String FOLDER = "holdfast.keepalived.folder";
@@ -54,7 +57,7 @@ class KeepalivedConfTest {
         }
     }
 
-    /** Compares your own files. One that keepalived does not run is reported as skipped. */
+    /** Compares the files in a directory of your choice. Files that keepalived rejects are reported as skipped. */
     @ParameterizedTest
     @MethodSource("foreign")
     @EnabledIfSystemProperty(named = FOLDER, matches = ".+")

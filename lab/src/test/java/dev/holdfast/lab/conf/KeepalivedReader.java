@@ -21,17 +21,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Has keepalived say how it reads a file: started in an empty network namespace, it logs all settings after its own
- * corrections, and is killed before it becomes anything.
+ * Finds out how keepalived reads a file. It starts keepalived in a new network namespace, parses the dump of its
+ * effective settings, and kills it before any instance starts.
  */
 final class KeepalivedReader {
-    /** Those that exist in the namespace. */
+    /** The interfaces that exist in the namespace. */
     static final List<String> INTERFACES = List.of("eth0", "eth1", "ens3", "bond0");
 
-    /** What {@code @id} lines are held against. */
+    /** The ID that keepalived matches {@code @id} lines against. */
     static final String CONFIG_ID = "node1";
 
-    // A process id that an earlier run left would be a living one here, where the numbers begin anew.
+    // Remove old PID files, because IDs start from 1 in each new PID namespace, so a stale ID could match a live
+    // process.
     private static final String START = """
             set -e
             rm -f *.pid
@@ -50,8 +51,10 @@ final class KeepalivedReader {
     private final List<String> command;
 
     /**
-     * @param folder for its files; the root file system is read-only for it
-     * @param more interfaces that exist besides {@link #INTERFACES}
+     * Creates a reader.
+     *
+     * @param directory a writable directory for keepalived, to which the root file system is read-only
+     * @param more the interfaces to create in addition to {@link #INTERFACES}
      */
     KeepalivedReader(Path folder, List<String> more) {
         this.folder = folder;
@@ -118,7 +121,9 @@ final class KeepalivedReader {
         return Reading.refused(log.stream().skip(4).collect(Collectors.joining("\n")));
     }
 
-    /** One router, group or script as it is logged: what stands in a line, and the lines that belong to it. */
+    /**
+     * The dump of one instance, group or script. Each key maps to its value, followed by the lines indented below it.
+     */
     private record Block(Map<String, List<String>> lines) {
         boolean has(String key) {
             return lines.containsKey(key);
@@ -167,7 +172,7 @@ final class KeepalivedReader {
             settings.put(name + "members", sorted(block.items("VRRP member instances")));
             followed(block).forEach((key, value) -> settings.put(name + key, value));
         } else if (title.startsWith(SCRIPT)) {
-            // One that nobody tracks means nothing.
+            // A script that no instance tracks has no effect.
             if (!block.items("VRRP instances").isEmpty()
                     || !block.items("Tracking instances").isEmpty()) {
                 String name = "script " + title.substring(SCRIPT.length()) + ": ";
@@ -198,7 +203,7 @@ final class KeepalivedReader {
                 "source",
                 source.matches("\\S*[.:].* \\(from configuration\\)") ? source.replaceFirst(" .*", "") : "own");
         if (unicast) {
-            // What it sends to itself harms nobody.
+            // Ignore the host's own addresses among the peers, because sending to them has no effect.
             List<String> own = Stream.of(
                             List.of(source, "127.0.0.1"), block.items("Virtual IP"), block.items("Virtual IP Excluded"))
                     .flatMap(List::stream)
@@ -263,7 +268,7 @@ final class KeepalivedReader {
         return all;
     }
 
-    /** What instances and groups have in common. */
+    /** Returns the trackers and hooks, which both instances and groups have. */
     private static Map<String, String> followed(Block block) {
         Map<String, String> all = new HashMap<>();
         all.put("tracked interfaces", sorted(block.items("Tracked interfaces")));
@@ -336,7 +341,7 @@ final class KeepalivedReader {
                 VirtualRule::parse);
     }
 
-    /** The same in the words and the order that Holdfast writes it in, if it knows all of them. */
+    /** Normalizes a route or rule to Holdfast's format, or returns it unchanged if Holdfast cannot parse it. */
     private static String inOrder(String text, Function<String, Object> parse) {
         try {
             return parse.apply(text).toString();

@@ -6,7 +6,10 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
-/** Where Holdfast means to differ, and why. docs/reference/keepalived.md tells users of each. */
+/**
+ * The intentional differences from keepalived, with their reasons. docs/reference/keepalived.md documents them for
+ * users.
+ */
 final class KnownDifferences {
     private record Known(String kind, BiPredicate<Difference, String> when, String reason) {}
 
@@ -14,29 +17,29 @@ final class KnownDifferences {
             new Known(
                     "announce refresh",
                     (d, _) -> d.keepalived().equals("0"),
-                    "each second unless the file says otherwise"),
+                    "Holdfast refreshes every second by default"),
             new Known(
                     "announce lower priority repeat",
                     (d, _) -> d.keepalived().equals("0"),
-                    "strict: keepalived does not announce again after a worse MASTER; it harms nobody"),
-            new Known("announce lower priority delay", (d, _) -> d.keepalived().equals("0"), "the same"),
+                    "in strict mode, keepalived skips this harmless announcement"),
+            new Known("announce lower priority delay", (d, _) -> d.keepalived().equals("0"), "as above"),
             new Known("announce refresh repeat", (d, _) -> d.keepalived().equals("0"), "vrrp_min_garp has no refresh"),
             new Known(
                     "answers higher priority",
                     (d, _) -> d.keepalived().equals("false"),
-                    "a last advert to a better MASTER harms nobody"),
+                    "a last advertisement to a MASTER with a higher priority is harmless"),
             new Known(
                     "tracked interfaces",
                     KnownDifferences::countsAllTheSame,
-                    "keepalived says that it ignores such a weight in a sync group, and goes by it"),
+                    "keepalived logs that it ignores such a weight in a sync group, but applies it"),
             new Known(
                     "hook .*",
                     (d, text) -> d.keepalived().isEmpty() && text.contains("enable_script_security"),
-                    "this host has no user keepalived_script: theirs is dropped, and ours can't be started"),
+                    "without the user keepalived_script, keepalived drops the hook and Holdfast cannot run it"),
             new Known(
                     "hook .*",
                     (d, _) -> d.keepalived().isEmpty() && !d.holdfast().endsWith("0:0"),
-                    "keepalived fails to find a hook without a path for another user than root"),
+                    "keepalived fails to find a hook without a path for users other than root"),
             new Known(
                     "(excluded |)addresses|virtual MAC",
                     (d, text) -> text.contains("use_vmac")
@@ -48,7 +51,7 @@ final class KnownDifferences {
                             .lines()
                             .toList()
                             .equals(d.holdfast().lines().distinct().toList()),
-                    "keepalived 2.2 advertises a repeated address twice ; 2.4 only logs another count"),
+                    "keepalived 2.2 advertises a repeated address twice, and 2.4 only logs a different count"),
             new Known(
                     "interface|(excluded |)addresses",
                     (d, _) -> d.keepalived().replace(",", "").equals(d.holdfast()),
@@ -65,26 +68,29 @@ final class KnownDifferences {
             new Known(
                     "promote secondaries",
                     (d, _) -> d.holdfast().equals("enabled"),
-                    "an address that goes must not take others with it"),
+                    "removing a VIP must not remove other addresses"),
             new Known(
                     "skips known sender",
                     (_, text) -> text.matches("(?s).*skip_check_adv_addr\\h+(?!true|yes|on)\\w.*"),
-                    "keepalived 2.2 takes any word for yes"),
+                    "keepalived 2.2 treats any argument as true"),
             new Known(
                     ".*",
                     (_, text) -> text.matches("(?s).*\\bvrrp_strict\\h+(?!true|yes|on)\\w.*"),
-                    "from 2.3 on the word behind it counts"));
+                    "keepalived only evaluates the argument since version 2.3"));
 
-    /** What is refused although keepalived runs it, for it would leave an address to nobody or to two hosts. */
+    /**
+     * The errors for files that keepalived accepts but Holdfast rejects, because a VIP would end up with no owner or
+     * with two.
+     */
     private static final Map<String, String> REFUSED = Map.of(
             "is not closed before the vrrp_instance on line",
                     "keepalived mixes two instances, and has the addresses of both on one",
             "Only keepalived supports version 2 over IPv6", "two hosts would own them",
-            "a value, not a block", "a { too many ends a block too early there, and most of an instance may be lost",
+            "a value, not a block", "an extra { ends the block early, which can lose most of an instance",
             "so two hosts could own it at the same time", "two instances have the same address",
             "auth_type = AH", "two hosts would own them",
             "one of this host's own IP addresses (not a VIP), in the same address family as the VIPs",
-                    "it can't be sent from before it is held");
+                    "a host cannot send from a VIP that it does not own yet");
 
     private KnownDifferences() {}
 
@@ -92,7 +98,7 @@ final class KnownDifferences {
         return setting.replaceAll("^vrrp\\S+| dev \\S+", "");
     }
 
-    /** Whether the same interfaces are a fault while they are down, but for those that have a weight here. */
+    /** Returns whether both programs track the same interfaces, and only differ where Holdfast applies a weight. */
     private static boolean countsAllTheSame(Difference difference, String text) {
         Set<String> theirs = difference.keepalived().lines().collect(Collectors.toSet());
         return (text.contains("vrrp_sync_group") || text.contains("255") || text.contains("MASTER"))

@@ -6,9 +6,11 @@ import java.util.Random;
 import java.util.function.Supplier;
 
 /**
- * Writes keepalived.conf files as people do: mostly right, often untidy, sometimes wrong. The same seed gives the same file.
+ * Generates keepalived.conf files like those that people write: mostly correct, often untidy and sometimes wrong. The
+ * same seed gives the same file.
  *
- * <p>What it names must exist on the host of {@link KeepalivedReader}, and must harm nobody when it is run.
+ * <p>Everything that a file names must exist in {@link KeepalivedReader}'s namespace, and its commands must be
+ * harmless.
  */
 final class RandomConf {
     /** Starts an included file. Its name follows, and its text runs up to the next such line. */
@@ -23,7 +25,7 @@ final class RandomConf {
     private final List<String> processes = new ArrayList<>();
     private final List<String> instances = new ArrayList<>();
     private final String indent;
-    /** How often a value is odd, and a line untidy. */
+    /** The probability that a value is unusual, or that a line is untidy. */
     private final double odd;
 
     private int depth;
@@ -31,7 +33,7 @@ final class RandomConf {
     private int lastAddress;
 
     private RandomConf(long seed) {
-        // Near seeds begin alike otherwise.
+        // Scramble the seed, because consecutive seeds would otherwise start with similar values.
         random = new Random(seed * 0x9E3779B97F4A7C15L);
         indent = pick("  ", "    ", "\t", "");
         odd = pick(0.0, 0.01, 0.03, 0.1);
@@ -393,7 +395,7 @@ final class RandomConf {
                 : "10.0.0." + (70 + lastAddress);
     }
 
-    // --- the form ---------------------------------------------------------------------------------
+    // --- formatting
 
     private void line(String text) {
         for (String one : text.split("\n", -1)) {
@@ -416,7 +418,7 @@ final class RandomConf {
         }
     }
 
-    /** The lines with what happens to files that many have edited. */
+    /** Returns the lines with the random mistakes that accumulate in a file that many people have edited. */
     private List<String> untidy() {
         List<String> result = new ArrayList<>();
         for (String line : lines) {
@@ -429,7 +431,7 @@ final class RandomConf {
                 case 1 -> result.addAll(List.of(pick("", "# " + line, "! {", "# }", "   "), line));
                 case 2 -> result.addAll(List.of(line, line));
                 case 3 -> {
-                    // It is gone.
+                    // Drop the line.
                 }
                 case 4 -> result.add(line + " }");
                 case 5 -> result.add(line + " {");

@@ -5,10 +5,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What a program makes of a configuration.
+ * The result of parsing a configuration with one program.
  *
- * @param settings by name, such as {@code VI_1: priority}; in the same words whichever program it was
- * @param refusal why it doesn't run it; empty if it does
+ * @param settings the values by name, such as {@code VI_1: priority}, in the same format for both programs
+ * @param refusal the reason why the program rejects the file, or empty if it accepts the file
  */
 record Reading(Map<String, String> settings, Optional<String> refusal) {
     static Reading of(Map<String, String> settings) {

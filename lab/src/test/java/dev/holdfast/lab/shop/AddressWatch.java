@@ -20,8 +20,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Measures for how long a virtual address is away from a host that could serve: a client gets no answer there, while
- * it gets one at a host's own address.
+ * Measures how long a VIP is unavailable although a host could serve it. That is the case while a client gets no
+ * response at the VIP, but does get one at a host's own address.
  */
 final class AddressWatch implements AutoCloseable {
     private static final Duration PERIOD = Duration.ofMillis(200);
@@ -36,7 +36,7 @@ final class AddressWatch implements AutoCloseable {
     private Duration longest = Duration.ZERO;
     private volatile boolean running = true;
 
-    /** One request over a new socket, which throws unless it is answered. */
+    /** Sends one request over a new socket, and throws if there is no response. */
     interface Request {
         void send(InetAddress server) throws IOException;
     }
@@ -88,12 +88,12 @@ final class AddressWatch implements AutoCloseable {
         awaySince = away ? Optional.of(awaySince.orElse(now)) : Optional.empty();
     }
 
-    /** Returns whether the address answers, and that many hosts do. */
+    /** Returns whether the VIP and exactly the given number of hosts respond. */
     synchronized boolean isServedBy(int hosts) {
         return answering.contains(address) && answering.size() == hosts + 1;
     }
 
-    /** Returns the longest time away since the previous call. */
+    /** Returns the longest time that the VIP was unavailable since the previous call. */
     synchronized Duration takeLongest() {
         Duration result = longest;
         longest = Duration.ZERO;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** That the shop's instruments see harm. */
+/** Checks that the shop's instruments detect lost writes and a second writer. */
 @Tag("e2e")
 @Tag("soak")
 class ShopTest {
@@ -37,7 +37,7 @@ class ShopTest {
             assertThat(before.lost()).isZero();
 
             engine.docker("service", "scale", "--detach", store.service() + "=0");
-            Await.until("the volume to go", LIMIT, () -> engine.dockerSucceeds("volume", "rm", store.service()));
+            Await.until("the volume to be removed", LIMIT, () -> engine.dockerSucceeds("volume", "rm", store.service()));
             engine.docker("service", "scale", "--detach", store.service() + "=1");
             assertThat(orders.count(LIMIT).lost()).isPositive().isGreaterThanOrEqualTo(before.acknowledged());
 

@@ -26,7 +26,10 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The planned work of an ordinary week, and a power cut, on three hosts that are set up as the README says. */
+/**
+ * Simulates the planned maintenance of an ordinary week, followed by a power failure, on three hosts that are set up as
+ * in the README.
+ */
 @EndToEnd
 @Tag("soak")
 @Tag("week")
@@ -167,7 +170,7 @@ class WeekSoakTest {
         awaitFinding("service-not-pinned", false);
         awaitFinding("pin-not-in-stack-file", true);
         Await.holdsFor(
-                "the stores to run on", SETTLE, () -> orders.keySet().stream().allMatch(store -> starts(store) == 1));
+                "the stores keep running", SETTLE, () -> orders.keySet().stream().allMatch(store -> starts(store) == 1));
     }
 
     private void deployWithPins() {
@@ -178,14 +181,14 @@ class WeekSoakTest {
         assertThat(holdfast("pin")).isEqualTo("No running service needs a pin.\n");
     }
 
-    /** This is all that an upgrade of the package does to a running agent. */
+    /** Restarts the agent, which is all that a package upgrade does to it. */
     private void restartAgent(Dockerd engine) {
         machines.agent(engine).terminate();
 
         machines.startTool(engine);
     }
 
-    /** The host stays away until Swarm has given it up, because only then would Swarm move its services. */
+    /** Keeps the host off until Swarm has marked it Down, because only then would Swarm move its services. */
     private void reboot(Dockerd engine) {
         Dockerd other = engine.equals(first) ? cluster.managers().getLast() : first;
         machines.shutDown(engine);
