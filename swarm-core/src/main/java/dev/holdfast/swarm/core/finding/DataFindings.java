@@ -78,7 +78,7 @@ public final class DataFindings {
         findings.addAll(checkCordonedNodes(world, taskMap));
         findings.addAll(checkUnguardedNodes(world, taskMap));
         findings.addAll(checkSharedVolumes(world, taskMap));
-        checkUnpinnedServices(world, taskMap).ifPresent(findings::add);
+        findings.addAll(checkUnpinnedServices(world, taskMap));
         checkStackFiles(taskMap).ifPresent(findings::add);
         Map<FindingCode, List<Finding>> byCode =
                 findings.stream().collect(Collectors.groupingBy(Finding::code, TreeMap::new, Collectors.toList()));
@@ -189,47 +189,40 @@ public final class DataFindings {
                 .toList();
     }
 
-    private static Optional<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
-        List<DataRisk> risks = DataRisk.findAll(taskMap).stream()
+    private static List<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
+        Stream<Finding> atRisk = DataRisk.findAll(taskMap).stream()
                 .filter(risk -> risk.mayMove(taskMap)
                         || (PlacementFindings.isJob(risk.spec(), world) && risk.mayStartWithoutData(taskMap)))
+                .map(risk -> unpinnedFinding(risk.spec().name(), risk.pin().isEmpty() && risk.mayMove(taskMap), world));
+        // A temporary pin ends with the recovery, so it does not end the warning.
+        Stream<Finding> temporarilyPinned = taskMap.services().stream()
+                .map(TaskMap.Service::spec)
+                .filter(SwarmService::isPinned)
+                .map(spec -> unpinnedFinding(spec.name(), /* unpinnable= */ false, world));
+        return Stream.concat(atRisk, temporarilyPinned)
+                .sorted(Comparator.comparing(Finding::subject))
                 .toList();
-        // The pin of a heal ends, so it does not end the warning.
-        Stream<SwarmService> pinnedByHeal =
-                taskMap.services().stream().map(TaskMap.Service::spec).filter(SwarmService::isPinned);
-        List<SwarmService> services = Stream.concat(risks.stream().map(DataRisk::spec), pinnedByHeal)
-                .sorted(Comparator.comparing(SwarmService::name))
-                .toList();
-        if (services.isEmpty()) {
-            return Optional.empty();
-        }
-        String title = services.size() == 1
-                ? services.getFirst().name() + " is not permanently pinned to the host with its data"
-                : services.size() + " services are not permanently pinned to the hosts with their data";
-        String detail = "After a reboot, crash or update, Swarm may start " + names(services.stream())
-                + " on a host that does not have " + (services.size() == 1 ? "its" : "their") + " data.";
-        String unpinnable = names(risks.stream()
-                .filter(risk -> risk.pin().isEmpty() && risk.mayMove(taskMap))
-                .map(DataRisk::spec));
-        if (!unpinnable.isEmpty()) {
-            detail += " A recovery could not protect " + unpinnable
+    }
+
+    private static Finding unpinnedFinding(String name, boolean unpinnable, World world) {
+        String detail =
+                "After a reboot, crash or update, Swarm may start " + name + " on a host that does not have its data.";
+        if (unpinnable) {
+            detail += " A recovery could not protect " + name
                     + (world.policy().forcesAutomatically()
                             ? ", so Holdfast may not recover a lost quorum automatically."
                             : ".");
         }
-        List<String> names = services.stream().map(SwarmService::name).toList();
-        boolean allAreLeftOut = world.workload().stream()
+        boolean mustBeNamed = world.workload().stream()
                 .flatMap(workload -> workload.services().stream())
-                .filter(service -> PinCandidate.isEntryPoint(service) || service.oneShot())
-                .map(SwarmService::name)
-                .toList()
-                .containsAll(names);
-        String remedy = allAreLeftOut
-                ? "sudo holdfast pin " + String.join(" ", names)
+                .anyMatch(service ->
+                        service.name().equals(name) && (PinCandidate.isEntryPoint(service) || service.oneShot()));
+        String remedy = mustBeNamed
+                ? "sudo holdfast pin " + name
                         + "   # or add the label holdfast.data=movable if the service may start without its data"
                 : "sudo holdfast pin --all";
-        // The subject is constant, so that the alert stays open until the last service is pinned.
-        return Optional.of(new Finding(FindingCode.SERVICE_NOT_PINNED, Finding.SWARM, title, detail, remedy));
+        String title = name + " is not permanently pinned to the host with its data";
+        return new Finding(FindingCode.SERVICE_NOT_PINNED, name, title, detail, remedy);
     }
 
     private static Optional<Finding> checkStackFiles(TaskMap taskMap) {
