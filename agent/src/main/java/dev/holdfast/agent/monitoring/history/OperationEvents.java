@@ -127,7 +127,7 @@ final class OperationEvents {
         String result;
         if (force.failed()) {
             result = "failed after ";
-        } else if (outcome instanceof RecoveryOutcome.Incomplete) {
+        } else if (outcome instanceof RecoveryOutcome.Incomplete || outcome instanceof RecoveryOutcome.Stalled) {
             result = "stopped before it was complete, after ";
         } else if (force.result() == Result.INCOMPLETE
                 || !isLatest

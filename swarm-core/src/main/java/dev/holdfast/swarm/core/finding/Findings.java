@@ -51,7 +51,7 @@ public final class Findings {
             }
         }
         findings.replaceAll(finding -> locate(finding, world));
-        Optional<Finding> stopped = RecoveryOutcome.of(world).flatMap(outcome -> checkRecovery(outcome, host));
+        Optional<Finding> stopped = RecoveryOutcome.of(world).flatMap(outcome -> checkRecovery(outcome, round, host));
         stopped.ifPresent(findings::add);
         round.plans().forEach((rule, plan) -> {
             if (rule != Rules.RECOVER || stopped.isEmpty()) {
@@ -73,7 +73,7 @@ public final class Findings {
     }
 
     /** Reports a forced recovery that has failed, or that cannot continue without the operator. */
-    private static Optional<Finding> checkRecovery(RecoveryOutcome outcome, String host) {
+    private static Optional<Finding> checkRecovery(RecoveryOutcome outcome, Round round, String host) {
         return switch (outcome) {
             case RecoveryOutcome.Completed _ -> Optional.empty();
             case RecoveryOutcome.Failed(String error) ->
@@ -84,16 +84,29 @@ public final class Findings {
                         "The Swarm still has no leader, because the attempt to force a new cluster failed: " + error
                                 + ".",
                         Advice.remedyOn(FindingCode.RECOVERY_FAILED, host)));
-            case RecoveryOutcome.Incomplete(String obstacle) ->
-                Optional.of(new Finding(
-                        FindingCode.RECOVERY_INCOMPLETE,
-                        host,
-                        "Quorum recovery on " + host + " needs manual intervention",
-                        "Holdfast forced a new cluster, but cannot complete the recovery: " + obstacle
-                                + ". Overlay networks may not work until Docker is restarted.",
-                        "Remove the cause so that Holdfast can continue, or run sudo systemctl restart docker on "
-                                + host + "."));
+            case RecoveryOutcome.Incomplete(String obstacle) -> Optional.of(incompleteRecovery(obstacle, host));
+            case RecoveryOutcome.Stalled _ -> Optional.of(incompleteRecovery(describeStall(round), host));
         };
+    }
+
+    private static Finding incompleteRecovery(String obstacle, String host) {
+        return new Finding(
+                FindingCode.RECOVERY_INCOMPLETE,
+                host,
+                "Quorum recovery on " + host + " needs manual intervention",
+                "Holdfast forced a new cluster, but cannot complete the recovery: " + obstacle
+                        + ". Overlay networks may not work until Docker is restarted.",
+                "Remove the cause so that Holdfast can continue, or run sudo systemctl restart docker on "
+                        + host + ".");
+    }
+
+    private static String describeStall(Round round) {
+        String text = "there has been no progress for " + RecoveryOutcome.STALL_TIME.toMinutes() + " minutes";
+        Plan plan = round.plan(Rules.RECOVER);
+        if (plan instanceof Plan.Wait || plan instanceof Plan.Refuse) {
+            return text + " (" + plan.explanation() + ")";
+        }
+        return round.world().hasLeader() ? text : text + ", and Docker reports no leader";
     }
 
     /** Names the managers or services whose failure would explain the finding, for {@link RootCauses}. */

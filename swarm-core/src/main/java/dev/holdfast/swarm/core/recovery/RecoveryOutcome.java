@@ -22,6 +22,9 @@ public sealed interface RecoveryOutcome {
     /** How long a step must keep failing to be reported. Steps often fail briefly while Docker elects a leader. */
     Duration RETRY_TIME = Duration.ofSeconds(10);
 
+    /** How long a recovery may wait for its next step. Normal waits, as for stopping tasks, take up to two minutes. */
+    Duration STALL_TIME = Duration.ofMinutes(3);
+
     /**
      * The Swarm has a leader, and no step is left to do now.
      *
@@ -35,6 +38,9 @@ public sealed interface RecoveryOutcome {
     /** Docker has forced a new cluster, but a later step keeps failing or is left to the operator. */
     record Incomplete(String obstacle) implements RecoveryOutcome {}
 
+    /** Docker has forced a new cluster and no step fails, but nothing has happened for the {@link #STALL_TIME}. */
+    record Stalled() implements RecoveryOutcome {}
+
     /** Returns the outcome, or empty if there was no recent recovery, or if it is still under way. */
     static Optional<RecoveryOutcome> of(World world) {
         if (world.history().running().stream().anyMatch(entry -> entry.action() == Action.FORCE)) {
@@ -44,6 +50,7 @@ public sealed interface RecoveryOutcome {
         if (recovery.isPresent()) {
             return findObstacle(recovery.get(), world)
                     .<RecoveryOutcome>map(Incomplete::new)
+                    .or(() -> Optional.of(new Stalled()).filter(_ -> isStalled(recovery.get(), world)))
                     .or(() -> findCompletion(recovery.get(), world));
         }
         if (world.hasLeader()) {
@@ -80,6 +87,25 @@ public sealed interface RecoveryOutcome {
         }
         ActionHistory.Entry latest = failures.getFirst();
         return Optional.of("the " + latest.action().label() + " step failed: " + latest.message());
+    }
+
+    private static boolean isStalled(Recovery recovery, World world) {
+        // A new state of Docker, for example after an operator has restarted it, counts as progress too.
+        boolean isQuiet = recovery.lastProgress().hasReachedAge(STALL_TIME, world.now())
+                && world.docker().lastPoll().stream()
+                        .anyMatch(poll -> poll.unchangedSince().hasReachedAge(STALL_TIME, world.now()));
+        if (!isQuiet) {
+            return false;
+        }
+        boolean hasActivated = recovery.hasTried(Action.ACTIVATE);
+        if (!world.hasLeader()) {
+            // A leader that outlasted the latest step means that the current outage is a new one.
+            return !hasActivated
+                    && world.docker().leaderSeenAt().isBefore(recovery.lastProgress().plus(Timing.STEP));
+        }
+        // Once other managers are back, the restart may be deferred for as long as it would cost the quorum.
+        return recovery.phase() != Recovery.Phase.DONE
+                && (world.docker().isSoleManager() || (recovery.isDrained() && !hasActivated));
     }
 
     private static Optional<RecoveryOutcome> findCompletion(Recovery recovery, World world) {
