@@ -33,7 +33,8 @@ final class Triage {
             FindingCode.OVERLAY_BROKEN,
             FindingCode.DOCKER_RULES_MISSING,
             FindingCode.SERVICE_UNREACHABLE,
-            FindingCode.SERVICE_DEGRADED);
+            FindingCode.SERVICE_DEGRADED,
+            FindingCode.JOB_FAILED);
 
     /** How long a busy host may need to start its tasks after its return. */
     private static final Duration RETURN_TIME = Duration.ofMinutes(10);

@@ -116,7 +116,7 @@ public final class Advice {
             case OVERLAY_PACKETS_LOST ->
                 "Run sudo holdfast doctor on the affected host to see which packets are dropped and how to allow them.";
             case SUBNET_OVERLAP -> "Recreate the Docker network with an unused subnet.";
-            case SERVICE_DEGRADED ->
+            case SERVICE_DEGRADED, JOB_FAILED ->
                 "Run sudo docker service ps --no-trunc SERVICE on a manager to see why its tasks are not running.";
             case SERVICE_UNREACHABLE, PORTS_UNREACHABLE ->
                 "Check that the service is listening on its target port, that IP forwarding is enabled, and that no firewall blocks the published port.";

@@ -115,6 +115,8 @@ public enum FindingCode implements LabelledEnum {
     PORT_UNUSED(Severity.NOTE),
     /** A service is running fewer tasks than it should, or its tasks keep failing. */
     SERVICE_DEGRADED(Severity.ERROR),
+    /** The latest run of a job failed, was interrupted, or cannot start. */
+    JOB_FAILED(Severity.WARNING),
     /** A service's tasks are still starting, or its ports have not been checked yet, so its health is unknown. */
     SERVICE_STARTING(Severity.NOTE),
     /** The state of a node or of the overlay networks is not known yet, shortly after an election or a node change. */
@@ -243,7 +245,10 @@ public enum FindingCode implements LabelledEnum {
 
     /** Returns whether the subject is a service that does not work, or only in part. */
     public boolean isServiceFault() {
-        return this == SERVICE_DEGRADED || this == SERVICE_UNREACHABLE || this == DATA_HOST_UNAVAILABLE;
+        return this == SERVICE_DEGRADED
+                || this == JOB_FAILED
+                || this == SERVICE_UNREACHABLE
+                || this == DATA_HOST_UNAVAILABLE;
     }
 
     public Scope scope() {

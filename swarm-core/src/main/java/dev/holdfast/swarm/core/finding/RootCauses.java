@@ -16,6 +16,7 @@ import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_EXTERNALLY;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_NOT_JOINED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.INSTANCE_FAULT;
+import static dev.holdfast.swarm.core.finding.FindingCode.JOB_FAILED;
 import static dev.holdfast.swarm.core.finding.FindingCode.LARGE_PACKETS_LOST;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_DOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.NODE_NOT_REMOVED;
@@ -111,8 +112,8 @@ public final class RootCauses {
     private static final Set<FindingCode> LEADER_FAILURES = Set.of(TWO_LEADERS, SWARM_NO_LEADER);
 
     /** The symptoms of a Swarm that has lost a node. */
-    private static final Set<FindingCode> LOST_NODE_SYMPTOMS =
-            Set.of(NO_FAULT_TOLERANCE, SERVICE_DEGRADED, SERVICE_STARTING, SERVICE_UNREACHABLE, REPAIR_BLOCKED);
+    private static final Set<FindingCode> LOST_NODE_SYMPTOMS = Set.of(
+            NO_FAULT_TOLERANCE, SERVICE_DEGRADED, JOB_FAILED, SERVICE_STARTING, SERVICE_UNREACHABLE, REPAIR_BLOCKED);
 
     /** The symptoms of a lost host that can appear before Swarm marks its node as down. */
     private static final Set<FindingCode> LOST_HOST_SYMPTOMS = Set.of(
@@ -156,7 +157,7 @@ public final class RootCauses {
                     NODE_ON_HOLD),
             new Link(LEADER_FAILURES, Match.WHOLE_SWARM_OR_HOST, LOST_NODE_SYMPTOMS),
             new Link(Set.of(TWO_LEADERS), Match.ALWAYS, FORCED_EXTERNALLY, SPLIT_BRAIN_RISK),
-            new Link(Set.of(DATA_HOST_UNAVAILABLE), Match.SAME_SUBJECT, SERVICE_DEGRADED),
+            new Link(Set.of(DATA_HOST_UNAVAILABLE), Match.SAME_SUBJECT, SERVICE_DEGRADED, JOB_FAILED),
             new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, LOST_NODE_SYMPTOMS),
             new Link(Set.of(NODE_DOWN), Match.SAME_SUBJECT, LOST_HOST_SYMPTOMS),
             new Link(HOST_FAILURES, Match.SAME_SUBJECT, LOST_HOST_SYMPTOMS),
@@ -174,7 +175,7 @@ public final class RootCauses {
                     SERVICE_UNREACHABLE,
                     PORTS_UNREACHABLE,
                     REPAIR_BLOCKED),
-            new Link(Set.of(DOCKER_RULES_MISSING), Match.SAME_SUBJECT, SERVICE_DEGRADED),
+            new Link(Set.of(DOCKER_RULES_MISSING), Match.SAME_SUBJECT, SERVICE_DEGRADED, JOB_FAILED),
             new Link(Set.of(SERVICE_DEGRADED), Match.SAME_SUBJECT, SERVICE_UNREACHABLE),
             // Addresses.
             new Link(Set.of(SERVICE_DEGRADED, SERVICE_UNREACHABLE), Match.SAME_SUBJECT, PORTS_UNREACHABLE),
@@ -273,7 +274,7 @@ public final class RootCauses {
         }
         return switch (effect.code()) {
             case HOST_UNREACHABLE, DATA_HOST_UNAVAILABLE -> true;
-            case SERVICE_DEGRADED -> !has(cause, DATA_HOST_UNAVAILABLE, effect);
+            case SERVICE_DEGRADED, JOB_FAILED -> !has(cause, DATA_HOST_UNAVAILABLE, effect);
             case SERVICE_UNREACHABLE ->
                 effect.outage()
                         || ((HOST_FAILURES.contains(cause.code()) || cause.code() == NODE_DOWN)

@@ -48,7 +48,7 @@ public final class ServiceFindings {
     private static List<Finding> mergeFaults(ServiceHealth health, SwarmSnapshot snapshot, World world, String host) {
         Map<Key, List<CheckResult>> faultsByKey = Stream.concat(health.faults().stream(), health.unusedPorts().stream())
                 .collect(Collectors.groupingBy(
-                        fault -> keyOf(fault, snapshot, host), LinkedHashMap::new, Collectors.toList()));
+                        fault -> keyOf(fault, snapshot, world, host), LinkedHashMap::new, Collectors.toList()));
         List<Finding> findings = new ArrayList<>();
         faultsByKey.forEach((key, faults) -> findings.add(toFinding(key, faults, world)));
         return findings;
@@ -115,6 +115,14 @@ public final class ServiceFindings {
                         detail,
                         "sudo docker service update --publish-rm TARGET_PORT " + name
                                 + "   # if the port is not needed");
+            case JOB_FAILED ->
+                new Finding(
+                                code,
+                                name,
+                                "The latest run of " + name + " did not complete",
+                                detail,
+                                remedyForMissingTasks(name, world))
+                        .failingOn(findHostsToBlame(name, faults, world));
             case SERVICE_UNREACHABLE ->
                 unreached(name, faults, detail, world)
                         .failingOn(findHostsOnPath(name, faults, world))
@@ -193,6 +201,15 @@ public final class ServiceFindings {
         return SwarmTask.byService(world.workload().orElseThrow().tasks()).apply(service);
     }
 
+    /** Returns whether the service is not meant to run all the time. One that publishes a port is a server. */
+    private static boolean runsAsJob(String name, World world) {
+        return servicesNamed(name, world)
+                .filter(service -> service.ports().isEmpty())
+                .anyMatch(service -> service.mode() instanceof SwarmService.Mode.Job
+                        || service.oneShot()
+                        || service.template().periodic());
+    }
+
     private static boolean usesMesh(String name, World world) {
         return servicesNamed(name, world)
                 .flatMap(service -> service.ports().stream())
@@ -220,9 +237,11 @@ public final class ServiceFindings {
                 .filter(node -> !node.isReady())
                 .map(SwarmNode::id)
                 .collect(Collectors.toSet());
-        Stream<String> blamed = lost.size() == allowed.size()
-                ? lost.stream()
-                : new TaskHistory(tasksOf(service.get().spec(), world)).findLostNodes(lost).stream();
+        TaskHistory history = new TaskHistory(tasksOf(service.get().spec(), world));
+        if (history.wasFailingToStart(lost)) {
+            return List.of();
+        }
+        Stream<String> blamed = lost.size() == allowed.size() ? lost.stream() : history.findLostNodes(lost).stream();
         return namesOf(blamed.map(Optional::of), world);
     }
 
@@ -276,7 +295,7 @@ public final class ServiceFindings {
      * Maps a failed check to its finding. SERVICE_DEGRADED means that tasks are missing, and SERVICE_UNREACHABLE
      * that clients cannot reach running tasks.
      */
-    private static Key keyOf(CheckResult fault, SwarmSnapshot snapshot, String thisHost) {
+    private static Key keyOf(CheckResult fault, SwarmSnapshot snapshot, World world, String thisHost) {
         String host =
                 fault.nodeId().flatMap(snapshot::node).map(SwarmNode::name).orElse(thisHost);
         String service = fault.service().orElse(thisHost);
@@ -289,7 +308,8 @@ public final class ServiceFindings {
             case LIST -> new Key(FindingCode.SERVICE_DEGRADED, Finding.SWARM);
             case NODE -> new Key(FindingCode.NODE_DOWN, host);
             case UNUSED_PORT -> new Key(FindingCode.PORT_UNUSED, service);
-            case TASKS, CRASH_LOOP, PORT_WITHOUT_TASK -> new Key(FindingCode.SERVICE_DEGRADED, service);
+            case TASKS, CRASH_LOOP, PORT_WITHOUT_TASK ->
+                new Key(runsAsJob(service, world) ? FindingCode.JOB_FAILED : FindingCode.SERVICE_DEGRADED, service);
             case NETWORK, OVERLAY -> new Key(FindingCode.OVERLAY_BROKEN, host);
             case RULES -> new Key(FindingCode.DOCKER_RULES_MISSING, host);
             case PACKETS -> new Key(FindingCode.OVERLAY_PACKETS_LOST, host);

@@ -124,4 +124,23 @@ public final class TaskHistory {
                 .filter(lostNodes::contains)
                 .filter(_ -> failuresSinceLastRun(slot).count() < REPEATED_FAILURES);
     }
+
+    /**
+     * Returns whether some slot was already failing to start when the given nodes were lost: its latest attempt was
+     * rejected, as with a bad image, or it was still waiting for its health check and had not run just before.
+     *
+     * <p>An exit code proves nothing, because a clean shutdown of Docker ends healthy tasks with any code.
+     */
+    public boolean wasFailingToStart(Set<String> lostNodes) {
+        return slots().stream().anyMatch(slot -> {
+            Optional<SwarmTask> latest = newest(
+                    slot.stream().filter(task -> task.state().compareTo(TaskState.RUNNING) >= 0 && !task.isEvicted()));
+            boolean wasRejected = latest.filter(task -> task.state() == TaskState.REJECTED && task.isOnAnyOf(lostNodes))
+                    .isPresent();
+            boolean hasRun = latest.filter(task -> HAS_RUN.contains(task.state())).isPresent();
+            boolean wasStarting =
+                    slot.stream().anyMatch(task -> task.state() == TaskState.STARTING && task.isOnAnyOf(lostNodes));
+            return wasRejected || (wasStarting && !hasRun);
+        });
+    }
 }
