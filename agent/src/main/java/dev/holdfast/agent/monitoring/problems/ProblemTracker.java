@@ -4,7 +4,6 @@ import dev.holdfast.agent.monitoring.problems.Problem.Stage;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.Presence;
-import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -37,7 +36,7 @@ public final class ProblemTracker {
     /** The delay for errors, which outlasts an election, a typical deployment, or Docker's first health check. */
     private static final Duration ERROR_DELAY = Duration.ofSeconds(39);
 
-    /** The delay for warnings. It is also how long a Swarm may need after a change, and errors get it meanwhile. */
+    /** The delay for warnings, and for errors that concern a host whose state has changed within this time. */
     private static final Duration LONG_DELAY = Duration.ofMinutes(2);
 
     /** How long a problem must be gone to be resolved. A shorter gap does not restart its delay either. */
@@ -63,16 +62,10 @@ public final class ProblemTracker {
     /** For each problem, the hosts that were answering when it was last reported. */
     private final Map<String, Set<String>> answeringHosts = new HashMap<>();
 
-    /** The state of each host and of its Docker in the latest report. */
-    private Map<String, HostState> hostStates = Map.of();
-
-    /** When those last changed, or a repair last ran. The first report counts as a change. */
-    private Optional<Timestamp> disturbedAt = Optional.empty();
+    private final HostChanges hostChanges = new HostChanges(LONG_DELAY);
 
     private Optional<Timestamp> startedAt = Optional.empty();
     private Optional<Timestamp> steppedAt = Optional.empty();
-
-    private record HostState(boolean answers, boolean inMaintenance, Optional<SwarmState> docker) {}
 
     /** Takes over problems that fired before a restart, so that they neither start again nor end unnoticed. */
     public void resume(List<Finding> open, Timestamp now) {
@@ -113,7 +106,7 @@ public final class ProblemTracker {
         steppedAt = Optional.of(now);
         startedAt = startedAt.or(() -> steppedAt);
         Presence presence = report.presence();
-        trackDisturbances(report, now);
+        hostChanges.update(report, now);
         Map<String, Problem> reported = new LinkedHashMap<>();
         for (Finding cause : report.problems()) {
             // Of several findings for one problem, the visible one speaks for it.
@@ -146,19 +139,6 @@ public final class ProblemTracker {
                 .map(Problem::id)
                 .collect(Collectors.toSet()));
         return transitions;
-    }
-
-    private void trackDisturbances(ClusterReport report, Timestamp now) {
-        Map<String, HostState> states = new HashMap<>();
-        for (ClusterReport.Agent agent : report.agents()) {
-            Optional<SwarmState> docker =
-                    agent.swarm().flatMap(swarm -> swarm.lastPoll().state());
-            states.put(agent.name(), new HostState(agent.isResponding(), agent.isInMaintenance(), docker));
-        }
-        if (!states.equals(hostStates) || report.has(FindingCode.RECOVERY_IN_PROGRESS)) {
-            disturbedAt = Optional.of(now);
-        }
-        hostStates = states;
     }
 
     private boolean wasFiring(String key) {
@@ -226,12 +206,7 @@ public final class ProblemTracker {
         Finding finding = problem.finding();
         boolean causeFires = problem.isEffect()
                 && wasFiring(Problem.key(problem.cause().code(), problem.cause().subject()));
-        // A change in the cluster does not explain a fault of one host, such as a wrong file.
-        boolean recovering = finding.code().scope() != FindingCode.Scope.HOST
-                && disturbedAt
-                        .filter(time -> time.isYoungerThan(LONG_DELAY, now))
-                        .isPresent();
-        Duration usual = finding.isError() && !recovering ? ERROR_DELAY : LONG_DELAY;
+        Duration usual = finding.isError() && !hostChanges.mayExplain(finding, now) ? ERROR_DELAY : LONG_DELAY;
         return switch (finding.code()) {
             // The one has happened, and the other is of use only before the node returns.
             case VOLUME_SHARED, NODE_RETURN_UNPROTECTED -> Duration.ZERO;
@@ -320,7 +295,7 @@ public final class ProblemTracker {
                     // After an hour, a warning takes over the reminder to restart Docker.
                     case RECOVERY_INCOMPLETE ->
                         reporterAnswers && swarmIsKnown && !has(FindingCode.RESTART_PENDING, subject, report);
-                    case SERVICE_DEGRADED, DATA_HOST_UNAVAILABLE -> listsAreKnown && !isStarting;
+                    case SERVICE_DEGRADED, JOB_FAILED, DATA_HOST_UNAVAILABLE -> listsAreKnown && !isStarting;
                     case NODE_DOWN -> listsAreKnown && !isUnchecked;
                     case OVERLAY_BROKEN, OVERLAY_PACKETS_LOST, DOCKER_RULES_MISSING ->
                         reporterAnswers && swarmIsKnown && !isUnchecked;

@@ -1,0 +1,136 @@
+package dev.holdfast.agent.monitoring.problems;
+
+import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
+import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
+import dev.holdfast.agent.monitoring.status.ServiceList;
+import dev.holdfast.agent.monitoring.status.ServiceList.Service;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Remembers when each host last changed its state and which services it ran, so that the {@link ProblemTracker} can
+ * tell the passing effects of a reboot or a failure from unrelated errors. Not thread-safe.
+ */
+final class HostChanges {
+
+    /** These name one host, but describe its connection to the others, which a change of either side can disturb. */
+    private static final Set<FindingCode> BETWEEN_HOSTS = Set.of(
+            FindingCode.SWARM_NO_LEADER,
+            FindingCode.NODE_DOWN,
+            FindingCode.OVERLAY_BROKEN,
+            FindingCode.OVERLAY_PACKETS_LOST);
+
+    private final Duration settleTime;
+    private Map<String, Host> hosts = Map.of();
+
+    /** The latest list of the services. It is kept while no manager reports one. */
+    private List<Service> services = List.of();
+
+    private record State(boolean answers, boolean inMaintenance, Optional<SwarmState> docker) {
+        static State of(Agent agent) {
+            return new State(
+                    agent.isResponding(),
+                    agent.isInMaintenance(),
+                    agent.swarm().flatMap(swarm -> swarm.lastPoll().state()));
+        }
+
+        boolean isInService() {
+            return answers && !inMaintenance && !docker.equals(Optional.of(SwarmState.DOCKER_DOWN));
+        }
+    }
+
+    /**
+     * One host.
+     *
+     * @param services the services that have tasks or data on the host, or had until it was last disturbed
+     * @param affectsAllServices whether services on other hosts may fail because of this one, too
+     */
+    private record Host(State state, Timestamp changedAt, Set<String> services, boolean affectsAllServices) {}
+
+    /** Creates an instance for which a change has effects during the given time. */
+    HostChanges(Duration settleTime) {
+        this.settleTime = settleTime;
+    }
+
+    /** Records the changes in the report. The first report and a forced recovery count as a change of every host. */
+    void update(ClusterReport report, Timestamp now) {
+        services = report.serviceList().map(ServiceList::services).orElse(services);
+        Map<String, Host> next = new HashMap<>();
+        report.agents().forEach(agent -> next.put(agent.name(), advance(agent, report, now)));
+        hosts = next;
+    }
+
+    private Host advance(Agent agent, ClusterReport report, Timestamp now) {
+        State state = State.of(agent);
+        Host before = hosts.getOrDefault(agent.name(), new Host(state, now, Set.of(), hosts.isEmpty()));
+        boolean recovering = report.has(FindingCode.RECOVERY_IN_PROGRESS);
+        Timestamp changedAt = recovering || !state.equals(before.state()) ? now : before.changedAt();
+        boolean disturbed = !state.isInService() || changedAt.isYoungerThan(settleTime, now);
+
+        Set<String> nodeNames = findNodeNames(agent, report);
+        List<Service> own = services.stream()
+                .filter(service -> Stream.concat(service.hosts().stream(), service.dataHosts().stream())
+                                .anyMatch(nodeNames::contains)
+                        // Tasks may end shortly before the host is seen to go down.
+                        || (before.services().contains(service.name()) && (disturbed || isDown(service))))
+                .toList();
+        // The clients of a service, wherever they run, may crash until that service is back from planned work.
+        boolean isPlanned = agent.isInMaintenance() || agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK);
+        boolean affectsAllServices = before.affectsAllServices()
+                || recovering
+                || report.presence().missesMajority()
+                || (isPlanned && own.stream().anyMatch(HostChanges::isDown));
+        return new Host(
+                state,
+                changedAt,
+                own.stream().map(Service::name).collect(Collectors.toSet()),
+                disturbed && affectsAllServices);
+    }
+
+    /** The Swarm may know a host under another name. */
+    private static Set<String> findNodeNames(Agent agent, ClusterReport report) {
+        Stream<String> inSwarm = report.presence()
+                .views()
+                .flatMap(swarm -> swarm.membership().nodes().stream())
+                .filter(agent::hostsNode)
+                .flatMap(node -> node.hostname().stream());
+        return Stream.concat(Stream.of(agent.name()), inSwarm).collect(Collectors.toSet());
+    }
+
+    private static boolean isDown(Service service) {
+        return service.state() == ServiceList.State.HOST_DOWN
+                || (service.hosts().isEmpty() && service.state() != ServiceList.State.IDLE);
+    }
+
+    /** Returns whether the finding may be a passing effect of a recent change. */
+    boolean mayExplain(Finding finding, Timestamp now) {
+        // No change in the cluster explains a fault of one agent, such as an invalid file.
+        return finding.code().scope() != FindingCode.Scope.HOST
+                && hosts.entrySet().stream()
+                        .filter(host -> host.getValue().changedAt().isYoungerThan(settleTime, now))
+                        .anyMatch(host -> concerns(finding, host.getKey(), host.getValue()));
+    }
+
+    private boolean concerns(Finding finding, String name, Host host) {
+        String subject = finding.subject();
+        if (BETWEEN_HOSTS.contains(finding.code()) || finding.failsOn().contains(name)) {
+            return true;
+        }
+        if (services.stream().anyMatch(service -> service.name().equals(subject))) {
+            return host.affectsAllServices() || host.services().contains(subject);
+        }
+        // Every host has a part in the remaining subjects, such as a VIP or the whole Swarm.
+        return subject.equals(name) || !hosts.containsKey(subject);
+    }
+}
