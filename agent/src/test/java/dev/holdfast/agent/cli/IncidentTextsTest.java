@@ -182,12 +182,13 @@ class IncidentTextsTest {
     }
 
     @Test
-    void failedNightlyJobIsCritical() throws IOException {
+    void failedNightlyJobIsAWarning() throws IOException {
         var backup = cluster.swarm().deploy("backup", "cube02").endNightlyRun(TaskState.COMPLETE);
         start();
         step("the backup fails", () -> backup.endNightlyRun(TaskState.FAILED), 60);
         status(cube03);
-        finish("nightly-job-fails", "backup is not running");
+        finish("nightly-job-fails");
+        assertThat(cluster.messageCount()).isEqualTo(1);
     }
 
     @Test

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <p>The durations are chosen against these delays of the policy, which polls every 5 s:
  * <ul>
  * <li>A lost host is reported after about 15 s, an error after 45 s, and a warning after 2 min.
- * <li>For 2 min after a host was lost or returned, most errors also need 2 min.
+ * <li>For 2 min after a host was lost or returned, errors that may concern it also need 2 min.
  * <li>A problem is resolved once it has been absent for 30 s, and its alert is resolved 30 s later.
  * </ul>
  */

@@ -64,6 +64,7 @@ public final class ScriptedSwarm {
     private Timestamp leaderSince;
     private long version = 1;
     private boolean listsServices = true;
+    private boolean listsStandaloneContainers = true;
     private final Map<Action, String> errors = new HashMap<>();
     private Optional<String> restartObstacle = Optional.empty();
 
@@ -384,6 +385,10 @@ public final class ScriptedSwarm {
         listsServices = on;
     }
 
+    void setListsStandaloneContainers(boolean on) {
+        listsStandaloneContainers = on;
+    }
+
     void setRestartObstacle(Optional<String> obstacle) {
         restartObstacle = obstacle;
     }
@@ -504,6 +509,7 @@ public final class ScriptedSwarm {
                                 .toList());
                     case Query.ListClaimants _ -> new ApiReply.Ok<>(self.claimants);
                     case Query.CheckStandaloneContainers _ -> List.of();
+                    case Query.ListStandaloneContainers _ when !listsStandaloneContainers -> null;
                     case Query.ListStandaloneContainers _, Query.FindDroppedChanges _ -> new ApiReply.Ok<>(List.of());
                     case Query.InspectDaemon _ ->
                         new ApiReply.Ok<>(new DaemonInfo(Optional.of(self.startedAt.toString()), restartObstacle));

@@ -71,13 +71,107 @@ class UntidyClusterTest {
     }
 
     @Test
-    void keepsTheWarningAboutPinsOpenWhenAnotherServiceNeedsOne() {
-        cluster.swarm().deploy("db", "cube01").withData();
+    void warnsAboutEachUnpinnedServiceAndResolvesItSeparately() {
+        ScriptedSwarm.Service database = cluster.swarm().deploy("db", "cube01").withData();
         cluster.run(200);
         cluster.swarm().deploy("queue", "cube02").withData();
         cluster.run(300);
+        assertThat(titles())
+                .containsExactly(
+                        "db is not permanently pinned to the host with its data",
+                        "queue is not permanently pinned to the host with its data");
 
-        assertThat(titles()).containsExactly("db is not permanently pinned to the host with its data");
+        database.tiedTo("cube01");
+        cluster.run(120);
+        assertThat(lastMessage().resolved()).containsExactly("service-not-pinned/db");
+        assertThat(lastMessage().problems()).containsExactly("service-not-pinned/queue");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void reportsACrashWithoutWaitingForAnUnrelatedHost(boolean announced) {
+        ScriptedSwarm.Service mail = cluster.swarm().deploy("mail", "cube01");
+        cluster.run(30);
+        if (announced) {
+            cube03.shutDown();
+        } else {
+            cube03.losePower();
+        }
+        mail.setCrashing(true);
+        cluster.run(90);
+
+        assertThat(titles()).contains("mail is not running");
+    }
+
+    @Test
+    void givesAServiceTimeToSettleAfterItsHostHasFailed() {
+        ScriptedSwarm.Service mail = cluster.swarm().deploy("mail", "cube03");
+        cluster.run(30);
+        cube03.losePower();
+        mail.setCrashing(true);
+        cluster.run(50);
+        mail.setCrashing(false);
+        cluster.run(200);
+
+        assertThat(titles()).containsExactly("cube03 is down");
+    }
+
+    @Test
+    void toleratesAClientThatCrashesWhileTheHostOfItsDatabaseReboots() {
+        cluster.swarm().deploy("db", "cube03").withData().tiedTo("cube03");
+        ScriptedSwarm.Service client = cluster.swarm().deploy("app", "cube01");
+        cluster.run(30);
+        cube03.shutDown();
+        client.setCrashing(true);
+        cluster.run(180);
+        cube03.boot();
+        cluster.run(60);
+        client.setCrashing(false);
+        cluster.run(300);
+
+        assertThat(titles()).isEmpty();
+    }
+
+    @Test
+    void reportsARecoveryThatHangsWithoutAFailingStep() {
+        cluster.swarm().setListsStandaloneContainers(false);
+        loseQuorum();
+        runUntil(() -> hasEvent(Event.Kind.FORCED));
+        cluster.run(150);
+        assertThat(cluster.transcript()).doesNotContain("no progress");
+
+        cluster.run(180);
+        assertThat(lastMessage().level()).isEqualTo(Event.Level.ERROR);
+        assertThat(lastMessage().text()).contains("no progress", "sudo systemctl restart docker");
+
+        cluster.swarm().setListsStandaloneContainers(true);
+        cluster.run(300);
+        assertThat(cluster.messages()).flatExtracting(AlertMessage::resolved).contains("recovery-incomplete/cube03");
+    }
+
+    @Test
+    void reportsARecoveryAfterWhichDockerDoesNotStart() {
+        loseQuorum();
+        runUntil(cube03::isRestartingDocker);
+        cube03.stopWithDocker();
+        cube03.setDocker(false);
+        cube03.startAgent(false);
+        cluster.run(240);
+
+        assertThat(cluster.messages()).flatExtracting(AlertMessage::firing).contains("recovery-incomplete/cube03");
+    }
+
+    @Test
+    void blamesNoCompletedRecoveryForALaterFailureOfDocker() {
+        loseQuorum();
+        cluster.run(300);
+        cube03.setDocker(false);
+        cluster.run(400);
+
+        assertThat(cluster.messages())
+                .flatExtracting(AlertMessage::firing)
+                .contains("docker-down/cube03")
+                .doesNotContain("recovery-incomplete/cube03");
     }
 
     @Test

@@ -159,6 +159,56 @@ class UntidySwarmTest {
     }
 
     @Test
+    void lostHostIsNotBlamedForAServiceThatWasNeverHealthy() {
+        deploy("bad-image", 1, false, false, "node.hostname==h3");
+        task("bad-image", "n3", SHUTDOWN, REJECTED);
+        task("bad-image", "n3", SHUTDOWN, READY);
+        task("bad-image", "", RUNNING, PENDING);
+        deploy("unhealthy", 1, false, false);
+        task("unhealthy", "n2", SHUTDOWN, FAILED);
+        task("unhealthy", "n3", SHUTDOWN, STARTING);
+        task("unhealthy", "n1", RUNNING, STARTING);
+        deploy("unhealthy-pinned", 1, false, false, "node.hostname==h3");
+        task("unhealthy-pinned", "n3", SHUTDOWN, COMPLETE);
+        task("unhealthy-pinned", "n3", SHUTDOWN, STARTING);
+        task("unhealthy-pinned", "", RUNNING, PENDING);
+        // A clean shutdown of Docker ends a healthy task with an error if its program does not handle SIGTERM.
+        deploy("healthy", 1, false, false, "node.hostname==h3");
+        task("healthy", "n3", SHUTDOWN, FAILED);
+        task("healthy", "n3", SHUTDOWN, FAILED);
+        task("healthy", "", RUNNING, PENDING);
+        run(60);
+        manager("n3", "h3", NodeState.DOWN);
+        run(35);
+
+        assertThat(causes())
+                .containsExactlyInAnyOrder(
+                        ONE_MANAGER_LOST + " service-degraded/healthy",
+                        "error service-degraded/bad-image",
+                        "error service-degraded/unhealthy",
+                        "error service-degraded/unhealthy-pinned");
+    }
+
+    @Test
+    void cronJobThatAHostFailureKilledIsAWarningUntilItsNextRun() {
+        deploy("dump", 1, false, true);
+        task("dump", "n3", RUNNING, RUNNING);
+        run(5);
+        manager("n3", "h3", NodeState.DOWN);
+        tasks.clear();
+        task("dump", "n3", SHUTDOWN, RUNNING);
+        assertThat(causes()).containsExactly("error node-down/h3 job-failed/dump no-fault-tolerance/swarm");
+
+        manager("n3", "h3", NodeState.READY);
+        tasks.clear();
+        task("dump", "n3", SHUTDOWN, FAILED);
+        assertThat(causes()).containsExactly("warning job-failed/dump");
+
+        task("dump", "n1", SHUTDOWN, COMPLETE);
+        assertThat(causes()).isEmpty();
+    }
+
+    @Test
     void finishedAndIdleServicesAreNoProblemDuringAnOutage() {
         deploy("scaled-down", 0, false, false);
         task("scaled-down", "n3", SHUTDOWN, FAILED);
@@ -240,10 +290,10 @@ class UntidySwarmTest {
     void cronJobWithAVolumeIsAWarningBeforeAndAfterItMoves() {
         deploy("dump", 1, true, true);
         task("dump", "n1", SHUTDOWN, COMPLETE);
-        assertThat(causes()).containsExactly("warning service-not-pinned/swarm");
+        assertThat(causes()).containsExactly("warning service-not-pinned/dump");
 
         task("dump", "n2", SHUTDOWN, COMPLETE);
-        assertThat(causes()).containsExactly("warning service-not-pinned/swarm", "note data-left-behind/dump");
+        assertThat(causes()).containsExactly("warning service-not-pinned/dump", "note data-left-behind/dump");
     }
 
     @Test
