@@ -124,8 +124,6 @@ final class Checker {
 
     /** Waits until only the {@link Leftovers} have open critical alerts. On timeout, describes the differences. */
     private List<String> awaitResolutions() {
-        // A fault may have killed a run of the cron job. Only the job's next run resolves that alert.
-        cluster.leftovers.runJob(engines.getFirst());
         Instant start = Instant.now();
         Set<String> due = cluster.leftovers.dueAlerts();
         while (true) {
