@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.reason.HoldReason;
 import dev.holdfast.swarm.core.world.Query;
@@ -58,7 +59,8 @@ final class OldTasksHold {
                 .map(SwarmTask::serviceSlotKey)
                 .collect(Collectors.toSet());
         Set<String> serviceIds = tasks.stream()
-                .filter(task -> task.isWanted() && stoppingSlots.contains(task.serviceSlotKey()))
+                .filter(task -> task.isWanted() && task.state().compareTo(TaskState.STARTING) < 0)
+                .filter(task -> stoppingSlots.contains(task.serviceSlotKey()))
                 .map(SwarmTask::serviceId)
                 .collect(Collectors.toSet());
         return findStopFirstWriters(workload, world).anyMatch(service -> serviceIds.contains(service.id()));

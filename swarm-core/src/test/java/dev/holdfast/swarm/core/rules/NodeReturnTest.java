@@ -469,6 +469,14 @@ class NodeReturnTest {
                 .isEmpty();
     }
 
+    @Test
+    void doesNotDrainForAnOldTaskThatIsStillListedBesideARunningReplacement() {
+        host.tasks.set(1, oldTask().desired(TaskState.SHUTDOWN).build());
+        host.tasks.add(new TaskBuilder("next", "db").nodeId("m4").build());
+
+        assertThat(missElection().runSeconds(25).actionLog()).isEqualTo("pause host4");
+    }
+
     private void assignUpdatedTask() {
         host.tasks.set(1, oldTask().desired(TaskState.SHUTDOWN).build());
         host.tasks.add(new TaskBuilder("next", "db")
