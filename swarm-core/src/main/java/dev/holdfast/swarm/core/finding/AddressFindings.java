@@ -23,10 +23,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Produces the {@link Finding}s about virtual addresses that follow services: addresses that no container
- * serves, published ports that do not answer, and mistakes in the {@code holdfast.address} label with which a
- * container claims an address. Only addresses that the operator has allowed ({@code holdfast address allow}) can be
- * claimed.
+ * Produces the {@link Finding}s about service VIPs: VIPs that no container serves, published ports that do not respond,
+ * and mistakes in the {@code holdfast.address} label with which a container claims a VIP. Only VIPs that the operator
+ * has allowed ({@code holdfast address allow}) can be claimed.
  */
 public final class AddressFindings {
     /** How long a port must be unreachable before it is reported. Every replacement of a task causes a short gap. */
@@ -58,7 +57,7 @@ public final class AddressFindings {
                 .flatMap(workload -> workload.services().stream());
     }
 
-    /** Checks the claims of all hosts' containers on one address. */
+    /** Checks the claims of all hosts' containers on one VIP. */
     private static Stream<Finding> checkAddress(ServiceAddress status, World world) {
         String address = status.address();
         Stream.Builder<Finding> findings = Stream.builder();
@@ -97,7 +96,10 @@ public final class AddressFindings {
         return findings.build();
     }
 
-    /** Services may share an address if each can stand in for the others. Unknown ports are taken to match. */
+    /**
+     * Reports services that claim the same VIP but publish different ports. Services may share a VIP only if each can
+     * stand in for the others. Unknown ports are assumed to match.
+     */
     private static Optional<Finding> checkSamePorts(String address, World world) {
         List<Claim> claims = ServiceAddress.claimsOn(world, address)
                 .filter(claim -> claim.state().isBetterThan(State.STOPPING)
@@ -119,7 +121,7 @@ public final class AddressFindings {
                                 "Publish the same ports on all of these services, or give each one its own VIP in its holdfast.address label.")));
     }
 
-    /** Checks this host's VRRP instance for one address: whether it can run, and whether its container answers. */
+    /** Checks this host's VRRP instance for one VIP: whether it can run, and whether its container responds. */
     private static Stream<Finding> checkRouter(Router router, String host, World world) {
         AddressTracking local = world.addressTracking();
 

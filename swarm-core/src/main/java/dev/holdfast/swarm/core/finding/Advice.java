@@ -12,7 +12,7 @@ import java.util.Optional;
 public final class Advice {
     private static final String HEAL_NOW = "sudo holdfast heal now";
 
-    /** The cost of {@link #HEAL_NOW}. It precedes the command, so that the command can end the line. */
+    /** The risks of {@link #HEAL_NOW}. This text comes before the command, so that the command can end the line. */
     private static final String FORCE_RISK =
             "Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. ";
 

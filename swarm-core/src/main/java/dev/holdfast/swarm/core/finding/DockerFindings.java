@@ -105,7 +105,10 @@ final class DockerFindings {
                         + (master ? "; to move the VIP first, run sudo holdfast handover" : "")));
     }
 
-    /** Reports that losing one more manager would cost the quorum. With one or two, the operator has chosen that. */
+    /**
+     * Reports that the loss of one more manager would cost the quorum. With only one or two managers, this is just a
+     * note, because the operator has chosen that setup.
+     */
     private static List<Finding> checkFaultTolerance(World world) {
         Quorum quorum = Quorum.ofReachable(world.managers());
         if (quorum.spareVotes() > 0 || world.nodes().size() < 2) {
@@ -125,7 +128,7 @@ final class DockerFindings {
                     .asNote());
         }
         if (quorum.members() < 2) {
-            // A force has just removed the others, whose absence is reported already.
+            // A forced recovery has just removed the other managers, whose absence is already reported.
             return List.of();
         }
         Finding finding = new Finding(
@@ -137,7 +140,7 @@ final class DockerFindings {
                         : "Only " + quorum.votes() + " of " + quorum.members()
                                 + " managers are reachable, and the quorum is " + quorum.requiredVotes() + ".",
                 "sudo docker node ls   # bring back the Unreachable manager; if it is permanently lost, demote it and promote a worker");
-        // A manager that returns after a force gets its vote back by itself.
+        // A manager that has returned after a forced recovery rejoins Raft by itself.
         boolean managerReturns = world.nodes().stream().anyMatch(node -> node.isReady() && node.isOutsideRaft());
         return List.of(managerReturns ? finding.asTemporaryNote().withRemedy(List.of()) : finding);
     }

@@ -6,21 +6,22 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A current problem and its remedy. The status, the web page, {@code holdfast doctor}, the log, the alerts and
- * the metrics all present findings. They show its texts whole: no code may parse or cut them.
+ * A current problem and its remedy. The status, the web page, {@code holdfast doctor}, the log, the alerts and the
+ * metrics all present findings. They show the texts unchanged, so no code may parse or truncate them.
  *
  * @param code the kind of problem
- * @param severity that of the code, or {@link Severity#NOTE} if the problem is expected. No effect is more severe
- * @param subject the name of the affected address, instance, host, service or file, or {@link #SWARM}
- * @param title a short statement without a final period, which is understood alone and on any host
- * @param detail whole sentences that follow the title
+ * @param severity the severity of the code, or {@link Severity#NOTE} if the problem is expected. None of the
+ *     {@code effects} is more severe
+ * @param subject the name of the affected VIP, instance, host, service or file, or {@link #SWARM}
+ * @param title a short statement without a final period. It must make sense by itself, and on any host
+ * @param detail complete sentences that follow the title
  * @param remedy the steps to take, one per line; empty if the problem resolves itself
- * @param host the host that reported the problem; empty if the problem only shows when hosts are compared
+ * @param host the host that reported the problem; empty if the problem only appears when hosts are compared
  * @param remote whether the texts were received from another host
- * @param outage whether the subject is a service that serves nobody, which is worse than its other faults
- * @param temporary whether it is a problem that counts as a note only for now, for example while a host reboots
- * @param failsOn the hosts, services, VIPs or VRRP instances, apart from the subject, that are involved. {@link
- *     RootCauses} matches causes and effects by them
+ * @param outage whether the subject is a service that is completely down, as opposed to degraded
+ * @param temporary whether the problem is only downgraded to a note for now, for example while a host reboots
+ * @param failsOn the hosts, services, VIPs or VRRP instances that are involved, apart from the subject.
+ *     {@link RootCauses} uses them to match effects to their causes
  * @param effects the findings that this problem causes; see {@link RootCauses}
  */
 public record Finding(
@@ -96,12 +97,12 @@ public record Finding(
         return severity != Severity.NOTE;
     }
 
-    /** Returns this finding, followed by the effects that are not folded away. */
+    /** Returns this finding, followed by those of its effects that {@linkplain #leavesVisible stay visible}. */
     public Stream<Finding> withVisibleEffects() {
         return Stream.concat(Stream.of(this), effects.stream().filter(this::leavesVisible));
     }
 
-    /** Returns whether one of the effects tells the operator more than this cause does. The others are folded away. */
+    /** Returns whether the effect tells the operator more than this cause does. Other effects are collapsed. */
     public boolean leavesVisible(Finding effect) {
         return RootCauses.addsTo(this, effect);
     }
@@ -149,13 +150,13 @@ public record Finding(
                 List.of());
     }
 
-    /** Returns a copy that is shown, but raises no alarm. */
+    /** Returns a copy that is shown, but causes no alert. */
     public Finding asNote() {
         return new Finding(
                 code, Severity.NOTE, subject, title, detail, remedy, host, remote, outage, temporary, failsOn, effects);
     }
 
-    /** Returns a copy that raises no alarm for now. Unlike {@link #asNote}, this does not resolve an open alert. */
+    /** Returns a copy that causes no alert for now. Unlike {@link #asNote}, this does not resolve a firing alert. */
     public Finding asTemporaryNote() {
         return new Finding(
                 code, Severity.NOTE, subject, title, detail, remedy, host, remote, outage, true, failsOn, effects);

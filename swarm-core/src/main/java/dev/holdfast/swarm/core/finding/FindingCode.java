@@ -213,11 +213,11 @@ public enum FindingCode implements LabelledEnum {
 
     /** The severity of a finding, the most severe first. */
     public enum Severity implements LabelledEnum {
-        /** Something does not work, or will not when it is needed. */
+        /** Something does not work, or will not work when it is needed. */
         ERROR,
         /** Something may not work. */
         WARNING,
-        /** A reminder, or something expected. It is shown, but sends no message and fails no check. */
+        /** A reminder, or something expected. It is shown, but causes no alert and fails no check. */
         NOTE
     }
 
@@ -243,7 +243,7 @@ public enum FindingCode implements LabelledEnum {
         this.scope = scope;
     }
 
-    /** Returns whether the subject is a service that does not work, or only in part. */
+    /** Returns whether the subject is a service that is down or degraded. */
     public boolean isServiceFault() {
         return this == SERVICE_DEGRADED
                 || this == JOB_FAILED

@@ -19,11 +19,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Produces the {@link Finding}s about forcing a new cluster: conditions that would prevent this host from healing a
- * lost quorum, a force that Holdfast did not issue, and a Docker restart that is still due after a force.
+ * Produces the {@link Finding}s about forced recoveries: conditions that would prevent this host from recovering a lost
+ * quorum, a new cluster that was forced without Holdfast, and a restart of Docker that is still due afterward.
  */
 public final class ForceFindings {
-    /** How long a force by an operator or a script is reported. */
+    /** How long a forced recovery by an operator or a script is reported. */
     private static final Duration MANUAL_FORCE_REPORT_PERIOD = Duration.ofDays(1);
 
     private ForceFindings() {}
@@ -40,7 +40,8 @@ public final class ForceFindings {
     }
 
     private static Finding brokenNodeFinding(Diagnosis diagnosis, String host, World world) {
-        // A manager that still leads at a new address is the only one, so all other nodes have lost the Swarm.
+        // If a manager still has a leader after its address has changed, it must be the only manager, so all other
+        // nodes have lost contact with the Swarm.
         boolean concernsAllNodes = diagnosis.reason() == Reason.ADDRESS_CHANGED && world.hasLeader();
         return new Finding(
                 FindingCode.SWARM_NODE_UNHEALTHY,
@@ -102,14 +103,15 @@ public final class ForceFindings {
     }
 
     /**
-     * Reports that Docker has not been restarted since a force on this host. Until a restart, Docker keeps the force
-     * option and may apply it again. The stale ingress load balancer from before the force also lasts until the
-     * restart, so it serves as the indicator.
+     * Reports that Docker has not been restarted since a forced recovery on this host. Until a restart, Docker keeps
+     * the {@code --force-new-cluster} flag, and applies it again if its manager fails
+     * ({@code nodeRunner.handleNodeExit} in Moby). The flag is not visible in Docker's API. A stale ingress load
+     * balancer also lasts until the restart, so it serves as the indicator.
      */
     static List<Finding> restartPending(World world, String host) {
         boolean hasStaleLoadBalancer =
                 !world.persistentState().loadBalancerGossip().staleEndpointIds().isEmpty();
-        // While Holdfast's own recovery from the force is under way, the restart is left to that recovery.
+        // While Holdfast's own recovery is under way, that recovery is responsible for the restart.
         if (!hasStaleLoadBalancer || Recovery.of(world).isPresent()) {
             return List.of();
         }

@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Warns of host-mode ports that do not answer at the virtual address. Unlike an ingress port, such a port answers only
- * on the nodes that run a task of its service, and the VRRP MASTER, which holds the address, may not be one of them.
+ * Warns about host-mode ports that are unreachable at the VIP. Unlike an ingress port, such a port is open only on the
+ * nodes that run a task of its service, and the VRRP MASTER may not be one of them.
  */
 final class HostModePorts {
     private HostModePorts() {}
@@ -42,15 +42,15 @@ final class HostModePorts {
                 Advice.remedy(FindingCode.PORT_NOT_AT_VIP)));
     }
 
-    /** Returns whether this host is the only MASTER. Otherwise, a port may be meant for another host's address. */
+    /** Returns whether this host is the only MASTER. Otherwise, a port may be meant for another host's VIP. */
     private static boolean holdsAllAddresses(World world) {
         return world.responsibilities().isMaster()
                 && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::master);
     }
 
     /**
-     * Describes the host-mode TCP ports that answer only on other hosts. Skips services that may not run on this
-     * node or that have their own address, because their clients do not use this host's virtual address.
+     * Describes the host-mode TCP ports that are open only on other hosts. Skips services that may not run on this node
+     * or that have their own VIP, because their clients do not use this host's VIP.
      */
     private static List<String> describeRemotePorts(SwarmSnapshot snapshot, Workload workload) {
         var tasksOf = SwarmTask.byService(workload.tasks());

@@ -26,8 +26,8 @@ public final class PartitionFindings {
     private static final Pattern SAFE_NAME = Pattern.compile("\\w[\\w.-]*");
 
     /**
-     * A host's report that its Raft state was superseded, that is, replaced with the state of a manager that forced.
-     * The reporting host keeps copies of the specs that Docker has dropped.
+     * A host's report that its Raft state was superseded, that is, replaced with the state of a manager that forced a
+     * new cluster. The reporting host keeps copies of the specs that Docker has dropped.
      */
     private record Report(String host, Superseded superseded) {}
 
@@ -39,9 +39,9 @@ public final class PartitionFindings {
     }
 
     /**
-     * Warns the majority of a rival: a manager that became unreachable together with the witness, the device that a
-     * manager must reach before it may force. If both are on the other side of a partition, the rival concludes that
-     * the majority has failed, and may force a new cluster.
+     * Warns the majority side about a <em>rival</em>: a manager that became unreachable together with the witness, the
+     * device that a manager must reach before it may force a new cluster. If both are on the other side of a partition,
+     * the rival concludes that the majority has failed, and may force a new cluster.
      */
     private static Optional<Finding> checkPartition(World world) {
         if (!PartitionDetector.hasRival(world) || !world.hasLeader()) {
@@ -66,8 +66,8 @@ public final class PartitionFindings {
     }
 
     /**
-     * Reports a force that has superseded other managers' state. Every host shows the finding, including workers. If
-     * several managers report dropped changes, the report with the most changes is used.
+     * Reports a forced recovery that has superseded other managers' state. Every host shows the finding, including
+     * workers. If several managers report dropped changes, the report with the most changes is used.
      */
     private static Optional<Finding> checkDroppedChanges(World world) {
         Stream<Report> local = world.persistentState().lostManagers().superseded().stream()
@@ -77,7 +77,7 @@ public final class PartitionFindings {
                 .flatMap(host -> host.report().healing().forces().superseded().stream()
                         .map(superseded -> new Report(host.name(), superseded)));
         return Stream.concat(local, remote)
-                // A force is not worth reporting if the others had no leader and have lost nothing.
+                // A forced recovery is not worth reporting if the others had no leader and have lost nothing.
                 .filter(report -> report.superseded().quorumHadLeader()
                         || !report.superseded().dropped().isEmpty())
                 // A report whose changes have not been counted yet ranks last.

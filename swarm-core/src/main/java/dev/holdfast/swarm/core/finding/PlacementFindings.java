@@ -18,7 +18,8 @@ import java.util.stream.Collectors;
  * their data, or are pinned to that host by a temporary placement constraint. The remedies are mostly {@code docker
  * service update} commands.
  *
- * <p>The current data hosts of a service are those where it last ran; the former ones have data from before a move.
+ * <p>The <em>current</em> data hosts of a service are those where it last ran. The <em>former</em> ones have data from
+ * before a move. See {@link DataNodes}.
  */
 final class PlacementFindings {
     /** Matches a constraint that selects hosts by their ID, address, name or a label. */
@@ -28,8 +29,8 @@ final class PlacementFindings {
     private PlacementFindings() {}
 
     static List<Finding> of(World world, TaskMap taskMap) {
-        // A new leader lists healthy nodes as "unknown" for some seconds, so these nodes count as available.
-        // So does one that is back, because Holdfast ends its own drain or pause.
+        // A new leader lists healthy nodes as "unknown" for a few seconds, so these nodes count as available. So does a
+        // ready node that Holdfast has paused or drained, because Holdfast is going to activate it again.
         List<String> availableHosts = world.nodes().stream()
                 .filter(node -> (node.isUnknown() && !isAbsent(node, world))
                         || (node.isReady() && (node.isActive() || node.isCordoned())))
@@ -199,7 +200,7 @@ final class PlacementFindings {
         return " --constraint-add " + taskMap.constraintFor(host);
     }
 
-    /** Returns the option with which the operator gives up the data on the hosts, which ends the finding. */
+    /** Returns the option with which the operator abandons the data on the hosts, which resolves the finding. */
     private static String abandonOption(List<String> hosts) {
         return " --label-add " + SwarmService.ABANDON_LABEL + "=" + String.join(",", hosts);
     }

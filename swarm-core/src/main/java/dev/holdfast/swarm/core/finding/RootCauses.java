@@ -127,7 +127,7 @@ public final class RootCauses {
 
     /** The known links in order of precedence. The first match determines the cause of a finding. */
     private static final List<Link> LINKS = List.of(
-            // The other nodes have lost the only manager, which takes each of them for broken.
+            // The only manager is broken. It considers all other nodes to be down, although the fault is its own.
             new Link(
                     Set.of(SWARM_NODE_UNHEALTHY),
                     Match.WHOLE_SWARM,
@@ -177,7 +177,7 @@ public final class RootCauses {
                     REPAIR_BLOCKED),
             new Link(Set.of(DOCKER_RULES_MISSING), Match.SAME_SUBJECT, SERVICE_DEGRADED, JOB_FAILED),
             new Link(Set.of(SERVICE_DEGRADED), Match.SAME_SUBJECT, SERVICE_UNREACHABLE),
-            // Addresses.
+            // VIPs.
             new Link(Set.of(SERVICE_DEGRADED, SERVICE_UNREACHABLE), Match.SAME_SUBJECT, PORTS_UNREACHABLE),
             new Link(Set.of(VIP_NOT_SERVED), Match.SAME_SUBJECT, VIP_LABEL_MISPLACED),
             new Link(
@@ -186,11 +186,11 @@ public final class RootCauses {
                     VIP_CONFLICT,
                     ADVERTISEMENTS_REJECTED,
                     ADVERTISEMENTS_REWRITTEN),
-            // It is not known which VIPs a host without a report could hold.
+            // It is not known which VIPs a host could take over if it does not report.
             new Link(Set.of(HOST_UNREACHABLE, HOST_NOT_JOINED), Match.ALWAYS, NO_FAILOVER_TARGET),
             new Link(Set.of(INSTANCE_FAULT), Match.SAME_SUBJECT, NO_FAILOVER_TARGET));
 
-    /** The effects that the remedy of their cause does not cure. They stay visible, and keep their own remedy. */
+    /** The effects that the remedy of their cause does not fix. They stay visible, and keep their own remedy. */
     private static final Set<FindingCode> OBSTACLES = Set.of(
             SWARM_NO_LEADER,
             DOCKER_DOWN,
@@ -203,8 +203,8 @@ public final class RootCauses {
     private RootCauses() {}
 
     /**
-     * Returns the root causes, each with its effects attached: errors first, among them a diagnosed node first and single
-     * services last. If several hosts report the same
+     * Returns the root causes, each with its effects attached. They are sorted by severity. Within a severity, an
+     * unhealthy Swarm node comes first, and faults of individual services come last. If several hosts report the same
      * finding, only the first host's report is kept.
      */
     public static List<Finding> group(List<Finding> reported) {
@@ -252,8 +252,8 @@ public final class RootCauses {
 
     /** Attaches the effects to their cause. The remedy of the cause replaces theirs. */
     private static Finding attachEffects(Finding cause, List<Finding> effects) {
-        // Each half of a split Swarm considers the other half lost, so all remedies of the effects are harmful.
-        // Likewise, a host that its clone hides must not be forgotten.
+        // In a split-brain, each side considers the other side lost, so following the remedies of the effects would do
+        // harm. Likewise, a host that only seems missing because it has a clone must not be removed.
         boolean misleads = cause.code() == TWO_LEADERS || cause.code() == DUPLICATE_NAME;
         return cause.withEffects(effects.stream()
                 .map(effect -> !misleads
@@ -283,7 +283,10 @@ public final class RootCauses {
         };
     }
 
-    /** Returns whether a finding with the code already speaks of the effect's subject. A note can't speak for a problem. */
+    /**
+     * Returns whether the cause, or one of its effects, has the given code and the same subject as {@code effect}. A
+     * note does not count if {@code effect} is a warning or an error.
+     */
     private static boolean has(Finding cause, FindingCode code, Finding effect) {
         return cause.flatten()
                 .filter(other -> other.isProblem() || !effect.isProblem())

@@ -156,7 +156,7 @@ public final class ServiceFindings {
         return startsWithName ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1);
     }
 
-    /** The subject may also be a container that belongs to no service. */
+    /** Creates the finding for an unreachable service. {@code name} may also be that of a standalone container. */
     private static Finding unreached(String name, List<CheckResult> faults, String detail, World world) {
         List<String> hosts = hostsOf(faults, world);
         boolean everywhere = hosts.size() > 1
@@ -249,7 +249,7 @@ public final class ServiceFindings {
     private static List<String> findHostsOnPath(String name, List<CheckResult> faults, World world) {
         List<String> failing = hostsOf(faults, world);
         if (!usesMesh(name, world)) {
-            // A host-mode port that also fails on a healthy host has a fault of its own.
+            // If a host-mode port also fails on a healthy host, the fault lies with the service and not with the hosts.
             List<CheckResult> ofHosts = ServiceHealth.of(world).stream()
                     .flatMap(health -> health.faults().stream())
                     .filter(fault -> fault.service().isEmpty() || fault.kind() == CheckResult.Kind.RULES)
@@ -272,7 +272,8 @@ public final class ServiceFindings {
             return "sudo docker service update --force " + name;
         }
         String show = "sudo docker service ps --no-trunc " + name;
-        // A daemon that was killed while a task started keeps that task's ports allocated until its next restart.
+        // If Docker is killed while a task is starting, it has been observed to keep that task's ports allocated until
+        // its next restart.
         return failedTasks(name, world).anyMatch(SwarmTask::hasFoundPortAllocated)
                 ? show + "\nsudo systemctl restart docker   # where it fails, if docker ps shows nothing with that port"
                 : show;

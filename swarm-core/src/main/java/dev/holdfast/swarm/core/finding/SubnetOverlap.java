@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Finds overlay networks that use addresses of the hosts' own network. Docker takes their subnets from 10.0.0.0/8
- * without looking. A container or the ingress mesh then sends its replies to clients into the overlay.
+ * Finds overlay networks whose subnet overlaps with the hosts' own network. By default, Docker allocates overlay
+ * subnets from 10.0.0.0/8 without checking whether the hosts use that range. A container or the ingress routing mesh
+ * then routes its replies into the overlay network instead of to the client.
  */
 public final class SubnetOverlap {
 
@@ -25,7 +26,10 @@ public final class SubnetOverlap {
 
     private SubnetOverlap() {}
 
-    /** An overlap is only a note until it affects published ports: many Swarms use no mesh, or have no client in that range. */
+    /**
+     * Returns the current findings. An overlap is only a note until it affects published ports, because many Swarms do
+     * not use the routing mesh, or have no clients in the overlapping range.
+     */
     static List<Finding> check(World world, ServiceHealth health) {
         List<OverlayNetwork> networks =
                 world.successfulResult(new Query.ListOverlayNetworks()).orElse(List.of());

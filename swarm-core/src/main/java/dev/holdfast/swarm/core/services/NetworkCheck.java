@@ -52,7 +52,10 @@ public final class NetworkCheck {
         return checks;
     }
 
-    /** Judges the test packets between the agents. A dead link is blamed on the end that has more of them. */
+    /**
+     * Evaluates the test packets that the agents exchange. A broken link is attributed to the host that has more broken
+     * links, and so is reported only once.
+     */
     static List<CheckResult> checkPackets(World world, SwarmSnapshot snapshot) {
         boolean largePacketsMatter = world.successfulResult(new Query.ListOverlayNetworks())
                 .filter(networks -> networks.stream().noneMatch(OverlayNetwork::hasOwnMtu))
@@ -137,7 +140,7 @@ public final class NetworkCheck {
             boolean isOtherReadyNode = node.isReady() && !snapshot.isOwnNode(node.id());
             boolean hostListedAsDown = !node.isUnknown() && !readyAddresses.contains(node.hostAddress());
             if (isOtherReadyNode && node.hostAddress().isPresent()) {
-                // Swarm still lists a node as ready for a while after its host has been switched off.
+                // Swarm still lists a node as ready for a while after its host has been powered off.
                 String state = open
                         ? " accepts connections"
                         : " does not answer; the host or its Docker is down, or port 7946 is blocked";
@@ -155,8 +158,9 @@ public final class NetworkCheck {
     }
 
     /**
-     * Reports the load balancers that went stale when a force restarted the gossip. A stale load balancer still reaches
-     * local tasks, so it fails only if it has tasks on other nodes.
+     * Reports the load balancers that became stale when a forced recovery restarted the gossip. See
+     * {@code LoadBalancerGossip} for the Docker behavior behind this. A stale load balancer still reaches local tasks,
+     * so it fails only if it has tasks on other nodes.
      */
     private static Optional<CheckResult> checkLoadBalancers(
             SwarmSnapshot snapshot, Workload workload, List<LoadBalancer> stale) {
@@ -176,9 +180,9 @@ public final class NetworkCheck {
     }
 
     /**
-     * Reports the nodes that are missing from this daemon's gossip. A daemon searches for peers only among the
-     * managers that it knew when it started. Restarting one manager therefore reunites all managers, but a worker
-     * that never knew the remaining managers needs its own restart.
+     * Reports the nodes that are missing from this daemon's gossip. A daemon searches for peers only among the managers
+     * that it knew when it started ({@code rejoinClusterBootStrap} in Moby). Restarting one manager therefore reunites
+     * all managers, but a worker that never knew the remaining managers needs its own restart.
      *
      * @param reachableNodeIds the ids of the nodes whose gossip port accepts connections
      */

@@ -29,23 +29,30 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * One published port of a service, on one node that should serve it. {@link #checkAll} judges these by the
- * {@link Measurements}.
+ * One published port of a service, on one node that should serve it. {@link #checkAll} evaluates all such ports, based
+ * on the {@link Measurements}.
  *
  * @param service the name of the service
- * @param endpoint where the port is probed: in the virtual address's network if the hosts are compared by it, and
- *     otherwise in the Swarm's, because a firewall may rightly close it to the clients
+ * @param endpoint where the port is probed. A port that influences the placement of the VIP is probed in the VIP's
+ *     network. Any other port is probed in the Swarm's network, because a firewall may intentionally block it for
+ *     clients
  * @param newestStart when the newest of the tasks behind the port began to run
  */
 public record PortCheck(String service, PublishedPort port, SwarmNode node, Endpoint endpoint, Instant newestStart) {
 
-    /** How long the program in a new task may take to listen. */
+    /** How long the program in a new task may take to start listening. */
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
-    /** Tasks that keep starting excuse the failures of a port in the mesh only for this long. */
+    /**
+     * Failures of an ingress port are tolerated while a task is starting, but only for this long, so that constant
+     * restarts cannot hide them.
+     */
     private static final Duration MAX_START_FAILURES = Duration.ofMinutes(5);
 
-    /** Failures that begin this soon after a task's start belong to that start. The clocks may differ a little. */
+    /**
+     * Failures that begin within this time after a task has started are attributed to its startup. The margin also
+     * allows for small differences between the hosts' clocks.
+     */
     private static final Duration START_MARGIN = Duration.ofSeconds(15);
 
     /** Lists an ingress port on every ready node, and a host-mode port on the nodes that run a task. */
@@ -86,14 +93,18 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
                 .toList();
     }
 
-    /** Stack files often publish a port that the program does not use yet, such as 443. */
+    /**
+     * Checks all ports of one service. A port that refuses connections on every node is reported as unused rather than
+     * failed if the service works on another port, because stack files often publish a port that the program does not
+     * use yet, such as 443.
+     */
     private static Stream<CheckResult> checkService(List<PortCheck> checks, World world) {
         Set<PublishedPort> inUse = checks.stream()
                 .filter(check -> check.canBeProbed()
                         && check.outcome(world).filter(PortOutcome::answers).isPresent())
                 .map(PortCheck::port)
                 .collect(Collectors.toSet());
-        // Nothing shows whether a UDP port is served.
+        // UDP ports cannot be probed, so a service that has one may be working.
         boolean mayServe = !inUse.isEmpty() || checks.stream().anyMatch(check -> !check.isTcp());
         Map<PublishedPort, Boolean> diedEverywhere = checks.stream()
                 .collect(Collectors.toMap(PortCheck::port, check -> check.hasDied(world), Boolean::logicalAnd));
@@ -126,7 +137,7 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
         return port.protocol().equals("tcp");
     }
 
-    /** Returns whether the port has answered while the same tasks ran, and fails now. */
+    /** Returns whether the port is failing although it has worked since the current tasks started. */
     private boolean hasDied(World world) {
         return world.measurements()
                 .failuresOf(endpoint)
@@ -190,7 +201,8 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
         if (failures == null || (outcome.answers() && !failures.isFrequent(world.now()) && !failures.isLossy())) {
             return result(Kind.PORT, State.GOOD, "accepts connections");
         }
-        // A program that is still starting refuses connections, but it does not make them vanish.
+        // A program that is still starting refuses connections. If they time out instead, the packets are being
+        // dropped, which the startup does not explain.
         boolean vanishes = failures.isDown() && outcome == PortOutcome.SILENT;
         Duration grace = beganWithStart(failures) && !vanishes ? START_TIMEOUT : PortFailures.DOWN_AFTER;
         Timestamp nodesChanged =

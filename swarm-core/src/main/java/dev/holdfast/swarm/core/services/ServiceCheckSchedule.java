@@ -33,7 +33,7 @@ public final class ServiceCheckSchedule {
     /** Interval for this node's gossip port while it is open. */
     private static final Duration GOSSIP_PORT_INTERVAL = Duration.ofSeconds(15);
 
-    /** Interval for a port that has begun to fail, and for a result that predates a change of the services. */
+    /** Interval for a port that has begun to fail, and for a result that predates a change to the services. */
     private static final Duration FAST_INTERVAL = Duration.ofSeconds(5);
 
     /** Interval for the published ports. A failure is confirmed within a minute. */

@@ -36,7 +36,10 @@ import java.util.stream.Collectors;
 public record ServiceHealth(
         int services, List<CheckResult> faults, List<String> notChecked, List<CheckResult> unusedPorts) {
 
-    /** Time after which a closed gossip port is a fault. Docker opens the port within 12 s of its start, or never. */
+    /**
+     * Time after which a closed gossip port is a fault. In measurements, Docker opened the port within 12 s or not at
+     * all.
+     */
     private static final Duration GOSSIP_PORT_TIMEOUT = Duration.ofSeconds(30);
 
     /** Time after which Docker's failure to list the services is a fault. */
@@ -132,7 +135,8 @@ public record ServiceHealth(
         checks.addAll(TaskCheck.checkFirewallChains(workload, world.now().wall()));
         checks.addAll(NetworkCheck.checkAll(world, snapshot));
         checks.addAll(NetworkCheck.checkPackets(world, snapshot));
-        // The port of a service in a crash loop never settles, and its missing tasks already tell the story.
+        // The port of a service in a crash loop never reaches a stable state. Its missing tasks are already reported,
+        // so the pending port check is omitted.
         Set<String> failing = checks.stream()
                 .filter(check -> check.concernsTaskCount() && check.state() == State.FAILED)
                 .flatMap(check -> check.service().stream())
@@ -208,7 +212,7 @@ public record ServiceHealth(
                         fault.kind() == Kind.CRASH_LOOP && fault.service().equals(Optional.of(service)));
     }
 
-    /** Describes each service that lacks running tasks, for example {@code web 1/2}. */
+    /** Describes each service that lacks running tasks, for example {@code web has 1/2 replicas running}. */
     public List<String> describeMissingTasks() {
         return faults.stream()
                 .filter(CheckResult::concernsTaskCount)

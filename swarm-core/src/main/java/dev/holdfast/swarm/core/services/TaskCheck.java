@@ -43,7 +43,7 @@ public final class TaskCheck {
         TaskStates states = TaskStates.of(world, snapshot, workload);
         var tasksOf = SwarmTask.byService(workload.tasks());
         return workload.services().stream()
-                // Without the ended tasks, a service that has completed would look like one that lacks its task.
+                // Without the ended tasks, a service that has completed would look like one whose task is missing.
                 .filter(service ->
                         workload.includesEndedTasks() || !tasksOf.apply(service).isEmpty())
                 .flatMap(service -> checkAwaitedNode(service, tasksOf.apply(service), world)
@@ -52,7 +52,10 @@ public final class TaskCheck {
                 .toList();
     }
 
-    /** Returns a fault for each node on which a task has just failed to start for lack of Docker's firewall chains. */
+    /**
+     * Returns a fault for each node on which a task has just failed to start because Docker's iptables chains are
+     * missing.
+     */
     static List<CheckResult> checkFirewallChains(Workload workload, Instant now) {
         return workload.tasks().stream()
                 .filter(task -> task.lacksFirewallChain() && task.hasFailedSince(now.minus(TaskHistory.FAILURE_WINDOW)))
@@ -76,7 +79,10 @@ public final class TaskCheck {
                 .toList();
     }
 
-    /** The scheduler's error would be misleading while a task is only waiting for a node that has just returned. */
+    /**
+     * Returns "not known yet" if a task is only waiting for a node that has just returned. The scheduler's error
+     * message would be misleading in that case.
+     */
     private static Optional<CheckResult> checkAwaitedNode(SwarmService service, List<SwarmTask> tasks, World world) {
         return PendingTasks.findAwaitedNode(service, tasks, world)
                 .map(node -> notKnownYet(

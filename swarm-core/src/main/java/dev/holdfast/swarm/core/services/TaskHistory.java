@@ -80,7 +80,10 @@ public final class TaskHistory {
                         >= REPEATED_FAILURES);
     }
 
-    /** A booting host rejects tasks or has lost their containers. Such failures are not crashes of the service. */
+    /**
+     * Returns whether the failure may be a side effect of a reboot rather than a crash of the service. A booting host
+     * rejects tasks, and no longer has the containers of its old tasks.
+     */
     private static boolean mayBeBootError(SwarmTask task) {
         return task.state() == TaskState.REJECTED || task.hasLostContainer();
     }

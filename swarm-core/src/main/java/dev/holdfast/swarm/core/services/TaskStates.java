@@ -37,7 +37,10 @@ record TaskStates(
     /** The same limit while Docker pulls the image or waits for the first successful health check. */
     static final Duration SLOW_START_TIMEOUT = Duration.ofMinutes(10);
 
-    /** This many tasks of a slot that exit with 0 are a cycle. A quorum recovery alone ends two. */
+    /**
+     * If this many tasks of a slot have exited with 0, the service is exiting repeatedly. The threshold is three
+     * because a single recovery can already stop two.
+     */
     private static final int REPEATED_COMPLETIONS = 3;
 
     static TaskStates of(World world, SwarmSnapshot snapshot, Workload workload) {
@@ -87,7 +90,10 @@ record TaskStates(
         return slowStarts.getOrDefault(task.serviceSlotKey(), Duration.ZERO).compareTo(SLOW_START_TIMEOUT) >= 0;
     }
 
-    /** Swarm creates a replacement at once, and holds it in the desired state "ready" until the delay has passed. */
+    /**
+     * Returns whether the task is waiting for its restart delay. Swarm creates a replacement at once, and keeps it in
+     * the desired state "ready" until the delay has passed.
+     */
     private boolean isInRestartDelay(SwarmTask task, SwarmService service) {
         return task.desiredState() == TaskState.READY
                 && isYoungerThan(START_TIMEOUT.plusMillis(service.template().restartDelayMillis()), task);
@@ -97,7 +103,8 @@ record TaskStates(
     boolean isBetweenRuns(SwarmTask next, TaskHistory history, SwarmService service) {
         boolean mayBeJob = service.ports().isEmpty() && !slowStarts.containsKey(next.serviceSlotKey());
         if (next.state() == TaskState.WAITING) {
-            // Each restart of Docker replaces the waiting task without running it, until the history has no run left.
+            // Each restart of Docker replaces the waiting task without running it. That can push the last run out of
+            // the task history, in which case mayBeJob decides.
             return findLastRun(next, history).map(this::hasCompleted).orElse(mayBeJob);
         }
         boolean startsNextRun = isStarting(next, service)

@@ -54,7 +54,7 @@ record TaskSummary(
     }
 
     /**
-     * Counts the tasks that a global service should have although Swarm has given up on them: those that Holdfast
+     * Counts the tasks that a global service should have although Swarm no longer schedules them: those that Holdfast
      * stopped and, if no task is scheduled at all, those on lost hosts.
      */
     private static long countAbandonedSlots(TaskHistory history, TaskStates states, long scheduled) {
@@ -73,7 +73,10 @@ record TaskSummary(
                 .isPresent();
     }
 
-    /** A server that goes into the background, or only prints its usage, exits with status 0 each time. */
+    /**
+     * Returns whether a service with a published port keeps exiting with status 0. That happens if a server forks into
+     * the background, or only prints its usage.
+     */
     private static boolean keepsExiting(SwarmService service, TaskHistory history, TaskStates states) {
         Instant since = states.now().minus(TaskHistory.FAILURE_WINDOW);
         return !service.ports().isEmpty()

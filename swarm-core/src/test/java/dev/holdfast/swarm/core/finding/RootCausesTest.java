@@ -170,11 +170,11 @@ class RootCausesTest {
                                 reportedBy("a", NO_FAULT_TOLERANCE, "swarm")),
                         List.of(new Root("forced-despite-quorum/swarm", /* effects= */ 2))),
                 Arguments.of(
-                        "a manual force has dropped changes",
+                        "a manual forced recovery has discarded changes",
                         List.of(reportedBy("a", FORCED_EXTERNALLY, "b"), reportedBy("a", CHANGES_DISCARDED, "swarm")),
                         List.of(new Root("changes-discarded/swarm", /* effects= */ 1))),
                 Arguments.of(
-                        "a node fails after a manual force",
+                        "a node fails after a manual forced recovery",
                         List.of(
                                 reportedBy("a", FORCED_EXTERNALLY, "b"),
                                 reportedBy("a", NODE_DOWN, "c"),

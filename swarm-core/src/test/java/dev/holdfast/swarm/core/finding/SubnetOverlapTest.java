@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests when an overlap of an overlay subnet with the hosts' network is an error, and what is recommended. */
 class SubnetOverlapTest {
 
     private static List<Finding> check(

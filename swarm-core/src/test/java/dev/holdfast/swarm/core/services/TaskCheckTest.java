@@ -44,7 +44,7 @@ class TaskCheckTest {
     private int slot = 1;
     private int restartDelaySeconds = 5;
     private Map<String, SwarmNode> unreadyNodes = Map.of();
-    /** The tasks that Holdfast itself stopped while it healed the Swarm. */
+    /** The tasks that Holdfast itself stopped during a recovery. */
     private Set<SwarmTask> stoppedByHealing = Set.of();
 
     private List<SwarmService.PublishedPort> ports = List.of();
@@ -265,7 +265,7 @@ class TaskCheckTest {
 
     @Test
     void countsGlobalTaskOnOnlyLostHostAsMissing() {
-        // Swarm has given up the task, but its lost host never reported the shutdown.
+        // Swarm has told the task to shut down, but its lost host never reported that it did.
         addTask(SHUTDOWN, RUNNING, secondsAgo(500));
         assertThat(checkWithReplicas(ServiceBuilder.GLOBAL)).containsExactly("bad: web has 0/1 replicas running");
     }
@@ -278,7 +278,7 @@ class TaskCheckTest {
         addTask(SHUTDOWN, FAILED, secondsAgo(14), "exit 1");
         assertThat(checkWithReplicas(ServiceBuilder.JOB))
                 .containsExactly("bad: the tasks of web keep failing (last error: exit 1)");
-        // Without the running task, the job has failed for good.
+        // Without the running task, the job has failed permanently.
         tasks.removeFirst();
         assertThat(checkWithReplicas(ServiceBuilder.JOB))
                 .containsExactly("bad: the last task of web failed (last error: exit 1)");
