@@ -68,7 +68,7 @@ public final class DataFindings {
     /** Returns the current findings. The list is empty unless this node is a manager with a leader. */
     public static List<Finding> of(World world) {
         TaskMap taskMap = world.persistentState().taskMap();
-        // Until the services are listed again, the map may be from before a boot.
+        // Until the services have been listed again, the task map may date from before a reboot.
         if (!taskMap.nodeId().equals(world.nodeId())
                 || !world.hasLeader()
                 || world.result(new Query.ListServices()).isEmpty()) {
@@ -194,7 +194,7 @@ public final class DataFindings {
                 .filter(risk -> risk.mayMove(taskMap)
                         || (PlacementFindings.isJob(risk.spec(), world) && risk.mayStartWithoutData(taskMap)))
                 .map(risk -> unpinnedFinding(risk.spec().name(), risk.pin().isEmpty() && risk.mayMove(taskMap), world));
-        // A temporary pin ends with the recovery, so it does not end the warning.
+        // A temporary pin is removed after the recovery, so it does not resolve the warning.
         Stream<Finding> temporarilyPinned = taskMap.services().stream()
                 .map(TaskMap.Service::spec)
                 .filter(SwarmService::isPinned)

@@ -109,7 +109,7 @@ public final class Findings {
         return round.world().hasLeader() ? text : text + ", and Docker reports no leader";
     }
 
-    /** Names the managers or services whose failure would explain the finding, for {@link RootCauses}. */
+    /** Adds the managers or services whose failure would explain the finding, for use by {@link RootCauses}. */
     private static Finding locate(Finding finding, World world) {
         return switch (finding.code()) {
             case NO_FAULT_TOLERANCE ->

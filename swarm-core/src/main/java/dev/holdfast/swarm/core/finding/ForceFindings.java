@@ -54,12 +54,12 @@ public final class ForceFindings {
     private static List<Finding> checkBlockers(World world, String host) {
         List<Finding> findings = new ArrayList<>();
         // A single manager has no quorum to lose, but its other repairs still need a writable journal.
-        boolean mayHaveToHeal = (world.hasLeader() || world.docker().is(SwarmState.NO_LEADER))
+        boolean mayHaveToRecover = (world.hasLeader() || world.docker().is(SwarmState.NO_LEADER))
                 && world.managers().size() > 1;
         for (Plan blocker : HealBlockers.findForRunningManager(world)) {
             boolean blocksAllRepairs = blocker.reason() == Reason.STATE_NOT_SAVED
                     && world.persistentState().everInSwarm();
-            if (mayHaveToHeal || blocksAllRepairs) {
+            if (mayHaveToRecover || blocksAllRepairs) {
                 findings.add(new Finding(
                         FindingCode.RECOVERY_BLOCKED,
                         blocker.reasonLabel(),

@@ -27,7 +27,7 @@ final class HostModePorts {
 
     static Optional<Finding> check(World world, SwarmSnapshot snapshot, String host) {
         Optional<Workload> workload = world.successfulResult(new Query.ListServices());
-        if (workload.isEmpty() || !holdsAllAddresses(world)) {
+        if (workload.isEmpty() || !ownsAllVips(world)) {
             return Optional.empty();
         }
         List<String> remotePorts = describeRemotePorts(snapshot, workload.get());
@@ -43,7 +43,7 @@ final class HostModePorts {
     }
 
     /** Returns whether this host is the only MASTER. Otherwise, a port may be meant for another host's VIP. */
-    private static boolean holdsAllAddresses(World world) {
+    private static boolean ownsAllVips(World world) {
         return world.responsibilities().isMaster()
                 && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::master);
     }

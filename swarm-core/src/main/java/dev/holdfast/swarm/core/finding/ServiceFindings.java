@@ -69,7 +69,7 @@ public final class ServiceFindings {
                 boolean starting = faults.stream().anyMatch(CheckResult::concernsTaskCount);
                 String title = starting ? name + " is starting" : "The ports of " + name + " are still being checked";
                 yield new Finding(code, name, title, detail, List.of())
-                        .failingOn(starting ? findHostsToBlame(name, faults, world) : hostsOf(faults, world));
+                        .failingOn(starting ? findResponsibleHosts(name, faults, world) : hostsOf(faults, world));
             }
             case CHECK_PENDING ->
                 new Finding(
@@ -122,9 +122,9 @@ public final class ServiceFindings {
                                 "The latest run of " + name + " did not complete",
                                 detail,
                                 remedyForMissingTasks(name, world))
-                        .failingOn(findHostsToBlame(name, faults, world));
+                        .failingOn(findResponsibleHosts(name, faults, world));
             case SERVICE_UNREACHABLE ->
-                unreached(name, faults, detail, world)
+                unreachable(name, faults, detail, world)
                         .failingOn(findHostsOnPath(name, faults, world))
                         .withOutage(
                                 faults.stream().anyMatch(fault -> fault.nodeId().isPresent())
@@ -143,7 +143,7 @@ public final class ServiceFindings {
                                         name + (hasRunningTask(name, world) ? " is degraded" : " is not running"),
                                         detail,
                                         remedyForMissingTasks(name, world))
-                                .failingOn(findHostsToBlame(name, faults, world))
+                                .failingOn(findResponsibleHosts(name, faults, world))
                                 .withOutage(!hasRunningTask(name, world));
         };
     }
@@ -157,7 +157,7 @@ public final class ServiceFindings {
     }
 
     /** Creates the finding for an unreachable service. {@code name} may also be that of a standalone container. */
-    private static Finding unreached(String name, List<CheckResult> faults, String detail, World world) {
+    private static Finding unreachable(String name, List<CheckResult> faults, String detail, World world) {
         List<String> hosts = hostsOf(faults, world);
         boolean everywhere = hosts.size() > 1
                 && hosts.size()
@@ -221,7 +221,7 @@ public final class ServiceFindings {
     }
 
     /** Returns the hosts whose loss or firewall explains why the service lacks tasks. */
-    private static List<String> findHostsToBlame(String name, List<CheckResult> faults, World world) {
+    private static List<String> findResponsibleHosts(String name, List<CheckResult> faults, World world) {
         List<String> withoutChains = namesOf(
                 failedTasks(name, world).filter(SwarmTask::lacksFirewallChain).map(SwarmTask::nodeId), world);
         Optional<TaskMap.Service> service = world.persistentState().taskMap().findService(name);

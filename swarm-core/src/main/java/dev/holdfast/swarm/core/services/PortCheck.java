@@ -109,7 +109,7 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
         Map<PublishedPort, Boolean> diedEverywhere = checks.stream()
                 .collect(Collectors.toMap(PortCheck::port, check -> check.hasDied(world), Boolean::logicalAnd));
         boolean mayAnswerSoon =
-                checks.stream().anyMatch(check -> check.judge(world).state() == State.NOT_KNOWN_YET);
+                checks.stream().anyMatch(check -> check.evaluate(world).state() == State.NOT_KNOWN_YET);
         return checks.stream().map(check -> {
             boolean unused = check.canBeProbed()
                     && !inUse.contains(check.port())
@@ -125,7 +125,7 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
                                         ? " refuses TCP connections, and UDP is not tested"
                                         : " refuses connections, while another port answers"));
             }
-            return unused && mayAnswerSoon ? check.unsteady() : check.judge(world);
+            return unused && mayAnswerSoon ? check.unsteady() : check.evaluate(world);
         });
     }
 
@@ -181,7 +181,7 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
         return Optional.empty();
     }
 
-    private CheckResult judge(World world) {
+    private CheckResult evaluate(World world) {
         if (!canBeProbed()) {
             return resultIfSkipped().orElseThrow();
         }

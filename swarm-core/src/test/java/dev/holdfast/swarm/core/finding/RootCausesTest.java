@@ -235,11 +235,11 @@ class RootCausesTest {
 
     @Test
     void noteDoesNotHideAnErrorOfTheSameService() {
-        Finding unreached = new Finding(FindingCode.SERVICE_UNREACHABLE, "web", "Connections fail", List.of());
+        Finding unreachable = new Finding(FindingCode.SERVICE_UNREACHABLE, "web", "Connections fail", List.of());
         Finding cause = finding(NODE_DOWN, "b")
-                .withEffects(List.of(finding(SERVICE_DEGRADED, "web").asNote(), unreached));
+                .withEffects(List.of(finding(SERVICE_DEGRADED, "web").asNote(), unreachable));
 
-        assertThat(cause.withVisibleEffects()).map(Finding::key).contains(unreached.key());
+        assertThat(cause.withVisibleEffects()).map(Finding::key).contains(unreachable.key());
     }
 
     @Test

@@ -42,7 +42,7 @@ class SubnetOverlapTest {
             192.168.1.60/24, 10.0.0.0/24, true,    true,      true,
             ::a00:1/8,       10.0.0.0/24, true,    true,      true,
             """)
-    void raisesAlarmOnlyForOverlapThatHarms(
+    void reportsErrorOnlyForHarmfulOverlap(
             String lan,
             String overlay,
             boolean ingress,

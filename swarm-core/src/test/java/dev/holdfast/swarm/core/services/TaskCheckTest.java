@@ -126,7 +126,7 @@ class TaskCheckTest {
         "No such container, 'unknown: web has 0/1 replicas running'",
         "unhealthy, 'bad: web has 0/1 replicas running (last error: unhealthy)'"
     })
-    void excusesASlowStartAfterABootButNotAfterAFailure(String error, String text) {
+    void toleratesASlowStartAfterABootButNotAfterAFailure(String error, String text) {
         addTask(SHUTDOWN, FAILED, secondsAgo(55), error);
         addTask(RUNNING, TaskState.STARTING, secondsAgo(50));
         assertThat(checkWithReplicas(1)).containsExactly(text);
@@ -191,7 +191,7 @@ class TaskCheckTest {
     }
 
     @Test
-    void acceptsWorkerThatCompletesAgainAndAgain() {
+    void acceptsWorkerThatCompletesRepeatedly() {
         addTask(RUNNING, TaskState.STARTING, secondsAgo(2));
         addTask(SHUTDOWN, COMPLETE, secondsAgo(3));
         assertThat(checkWithReplicas(1)).containsExactly("unknown: web has 0/1 replicas running");
@@ -201,7 +201,7 @@ class TaskCheckTest {
     }
 
     @Test
-    void reportsServerThatExitsWithZeroAgainAndAgain() {
+    void reportsServerThatRepeatedlyExitsWithZero() {
         ports = List.of(new SwarmService.PublishedPort("tcp", 80, /* ingress= */ true));
         addTask(READY, READY, secondsAgo(2));
         addTask(SHUTDOWN, COMPLETE, secondsAgo(3));
