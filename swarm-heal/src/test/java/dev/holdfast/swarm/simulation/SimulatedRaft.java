@@ -281,7 +281,9 @@ final class SimulatedRaft {
         if (newer.isEmpty()) {
             docker.evictionDueAt = OptionalLong.empty();
         } else if (simulation.scenario.has(Scenario.Trait.REMOVED_MANAGERS_FORWARD)) {
+            // SwarmKit proxies every read to the leader, so the new leader never shows together with the old state.
             docker.branch = newer.get();
+            docker.replica = docker.branch.store;
             docker.forwardsUntil = OptionalLong.of(now + draw(PROMOTION_DELAY));
             docker.host.trace("forwards to the new leader");
         } else if (docker.evictionDueAt.isEmpty()) {
