@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.EngineProxy.Call;
 import dev.holdfast.lab.EngineProxy.Lost;
-import dev.holdfast.lab.EngineProxy.Meddler;
+import dev.holdfast.lab.EngineProxy.Interceptor;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -27,8 +27,8 @@ enum AgentKilled implements SwarmTrial.Scenario {
     BEFORE_THE_CALL("agent killed right before the call") {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
-            Stop stop = new Stop(true, Call::isForce);
-            trial.proxy(survivor).tamper(stop);
+            Blocker stop = new Blocker(true, Call::isForce);
+            trial.proxy(survivor).intercept(stop);
             stop.await();
         }
     },
@@ -36,15 +36,15 @@ enum AgentKilled implements SwarmTrial.Scenario {
     DURING_THE_CALL("agent killed during the call") {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
-            Await.until("the engine to be forced", SwarmTrial.RAFT, () -> survivor.forceCalls() == 1);
+            Await.until("Docker to receive the force call", SwarmTrial.RAFT, () -> survivor.forceCalls() == 1);
         }
     },
     /** Docker has completed the force call, but the agent has not received the response. */
     BEFORE_THE_ANSWER("agent killed right before the answer") {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
-            Stop stop = new Stop(false, Call::isForce);
-            trial.proxy(survivor).tamper(stop);
+            Blocker stop = new Blocker(false, Call::isForce);
+            trial.proxy(survivor).intercept(stop);
             stop.await();
         }
     },
@@ -54,8 +54,8 @@ enum AgentKilled implements SwarmTrial.Scenario {
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
             // Docker logs the force call before the proxy sees its response, so block the agent's next request, which
             // comes after that response.
-            Stop stop = new Stop(true, call -> !call.isForce() && survivor.forceCalls() == 1);
-            trial.proxy(survivor).tamper(stop);
+            Blocker stop = new Blocker(true, call -> !call.isForce() && survivor.forceCalls() == 1);
+            trial.proxy(survivor).intercept(stop);
             stop.await();
         }
     };
@@ -70,15 +70,15 @@ enum AgentKilled implements SwarmTrial.Scenario {
     abstract void awaitStep(SwarmTrial trial, Dockerd survivor);
 
     /** Blocks the matching calls, so that their responses never reach the agent. */
-    private static final class Stop implements Meddler {
+    private static final class Blocker implements Interceptor {
         private final boolean atRequest;
-        private final Predicate<Call> fits;
+        private final Predicate<Call> matcher;
         private final CountDownLatch reached = new CountDownLatch(1);
         private final CountDownLatch over = new CountDownLatch(1);
 
-        Stop(boolean atRequest, Predicate<Call> fits) {
+        Blocker(boolean atRequest, Predicate<Call> matcher) {
             this.atRequest = atRequest;
-            this.fits = fits;
+            this.matcher = matcher;
         }
 
         @Override
@@ -89,14 +89,14 @@ enum AgentKilled implements SwarmTrial.Scenario {
         }
 
         @Override
-        public void answer(Call call) throws Lost, InterruptedException {
+        public void response(Call call) throws Lost, InterruptedException {
             if (!atRequest) {
                 stop(call);
             }
         }
 
         private void stop(Call call) throws Lost, InterruptedException {
-            if (fits.test(call)) {
+            if (matcher.test(call)) {
                 reached.countDown();
                 over.await();
                 throw new Lost();
@@ -116,14 +116,14 @@ enum AgentKilled implements SwarmTrial.Scenario {
     }
 
     @Override
-    public void tell(SwarmTrial trial) {
+    public void run(SwarmTrial trial) {
         List<Dockerd> lost =
                 trial.managers().subList(0, QuorumLoss.lost(trial.managers().size()));
-        Dockerd survivor = trial.managersBut(lost).getFirst();
+        Dockerd survivor = trial.managersExcept(lost).getFirst();
         lost.forEach(engine -> engine.host().link().cut());
         awaitStep(trial, survivor);
         trial.agent(survivor).close();
-        trial.proxy(survivor).tamper(Meddler.NONE);
+        trial.proxy(survivor).intercept(Interceptor.NONE);
         Instant restarted = Instant.now();
         trial.agent(survivor).restart();
         SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
@@ -134,7 +134,7 @@ enum AgentKilled implements SwarmTrial.Scenario {
         assertThat(trial.cluster().forceCalls())
                 .as("force calls that engines received")
                 .isOne();
-        QuorumLoss.awaitEndOfHeal(trial, survivor, restarted, SwarmTrial.RAFT);
+        QuorumLoss.awaitEndOfRecovery(trial, survivor, restarted, SwarmTrial.RAFT);
         Instant restored = Instant.now();
         lost.forEach(engine -> engine.host().link().restore());
         trial.assertRecovered(restored);

@@ -29,7 +29,7 @@ class AgentTest {
     }
 
     @Test
-    void handsAddressOverOnSigterm(Lab lab) {
+    void handsOverVipOnSigterm(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host client = lab.host("client");
@@ -52,7 +52,7 @@ class AgentTest {
         assertThat(a.holds(Router.VIP)).isFalse();
         assertThat(agentA.process().isAlive()).isFalse();
         Instant resigned = Await.value(
-                        "the advert with priority 0",
+                        "the advertisement with priority 0",
                         LIMIT,
                         () -> sniffer.adverts().stream()
                                 .filter(advert -> advert.source().equals(a.address()) && advert.priority() == 0)
@@ -69,7 +69,7 @@ class AgentTest {
                 .isLessThan(Duration.ofMillis(500).plus(NOISE));
         Await.until("answers from b", LIMIT, () -> probe.currentResponder().equals(Optional.of("b")));
         assertThat(probe.longestGapSince(before).length())
-                .as("less than if a had released the address before b took it")
+                .as("less than if a had released the VIP before b took it")
                 .isLessThan(Duration.ofMillis(Mode.V2_MULTICAST.skewMillis(100)));
         Await.until("b's state file", LIMIT, () -> agentB.stateFile().contains("INSTANCE VI_1 MASTER 100"));
         agentB.process().awaitLine("(VI_1) Entering MASTER STATE", LIMIT);
@@ -92,7 +92,7 @@ class AgentTest {
                 .isOne();
         double sent = agent.metric("holdfast_vrrp_advertisements_sent_total");
         Await.until(
-                "adverts to be counted", LIMIT, () -> agent.metric("holdfast_vrrp_advertisements_sent_total") > sent);
+                "advertisements to be counted", LIMIT, () -> agent.metric("holdfast_vrrp_advertisements_sent_total") > sent);
     }
 
     @Test
@@ -161,7 +161,7 @@ class AgentTest {
     }
 
     @Test
-    void movesAddressOnFailingScriptWithNegativeWeight(Lab lab) {
+    void movesVipOnFailingScriptWithNegativeWeight(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Sniffer sniffer = lab.sniff();
@@ -295,8 +295,8 @@ class AgentTest {
         agent.reload(router.holdfast(a).replace("priority = 150", "priority = 180"));
         Await.until("the new priority", LIMIT, () -> agent.stateFile().contains("INSTANCE VI_1 MASTER 180"));
         assertThat(watch.ownerships())
-                .as("the address never moved")
+                .as("the VIP never moved")
                 .hasSize(1)
-                .allSatisfy(holding -> assertThat(holding.to()).isEmpty());
+                .allSatisfy(ownership -> assertThat(ownership.to()).isEmpty());
     }
 }

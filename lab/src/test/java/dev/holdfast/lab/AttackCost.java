@@ -31,10 +31,10 @@ record AttackCost(
         Duration slowestAnswer,
         int unanswered,
         int logLines,
-        Duration comesBack) {
+        Duration reconnectTime) {
 
     /** The heap of 76 MB plus the JVM's overhead. */
-    private static final long MOST_MEGABYTES = 200;
+    private static final long MAX_MEGABYTES = 200;
 
     private static final double TICKS_PER_SECOND = 100;
 
@@ -46,11 +46,11 @@ record AttackCost(
         int unanswered = 0;
         try (Sniffer sniffer = lab.sniffAdvertsOf(agent.host())) {
             Await.until(
-                    "an advert before the attack",
+                    "an advertisement before the attack",
                     Await.LIMIT,
                     () -> !sniffer.adverts().isEmpty());
             beginAttack.run();
-            long ticksBefore = processorTicks(agent);
+            long ticksBefore = cpuTicks(agent);
             long start = System.nanoTime();
             while (System.nanoTime() - start < length.toNanos()) {
                 long asked = System.nanoTime();
@@ -61,10 +61,10 @@ record AttackCost(
                 megabytes = Math.max(megabytes, residentMegabytes(agent));
             }
             double seconds = (System.nanoTime() - start) / 1e9;
-            double processors = (processorTicks(agent) - ticksBefore) / TICKS_PER_SECOND / seconds;
+            double processors = (cpuTicks(agent) - ticksBefore) / TICKS_PER_SECOND / seconds;
             Instant end = Instant.now();
             Await.until(
-                    "an advert after the attack",
+                    "an advertisement after the attack",
                     Await.LIMIT,
                     () -> sniffer.adverts().stream()
                             .anyMatch(advert -> advert.at().isAfter(end)));
@@ -87,21 +87,21 @@ record AttackCost(
         }
     }
 
-    AttackCost withReturn(Duration after) {
+    AttackCost withReconnectTime(Duration after) {
         return new AttackCost(adverts, longestGap, megabytes, processors, slowestAnswer, unanswered, logLines, after);
     }
 
     /** Asserts that the agent kept advertising and responding, with bounded memory and logging. */
-    void isAcceptable(Duration mostGap) {
+    void assertAcceptable(Duration maxGap) {
         assertThat(this).satisfies(cost -> {
-            assertThat(cost.longestGap()).isLessThan(mostGap);
-            assertThat(cost.megabytes()).isLessThan(MOST_MEGABYTES);
+            assertThat(cost.longestGap()).isLessThan(maxGap);
+            assertThat(cost.megabytes()).isLessThan(MAX_MEGABYTES);
             assertThat(cost.unanswered()).isZero();
             assertThat(cost.logLines()).isLessThan(200);
         });
     }
 
-    private static long processorTicks(AgentProcess agent) {
+    private static long cpuTicks(AgentProcess agent) {
         String stat = read(agent, "stat");
         // Skip the program name, which may contain spaces.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
@@ -136,7 +136,7 @@ record AttackCost(
                 processors,
                 slowestAnswer.toMillis(),
                 logLines,
-                comesBack.toMillis() / 1e3);
+                reconnectTime.toMillis() / 1e3);
     }
 
     @Override
@@ -151,6 +151,6 @@ record AttackCost(
                 slowestAnswer.toMillis(),
                 unanswered,
                 logLines,
-                comesBack.toMillis());
+                reconnectTime.toMillis());
     }
 }

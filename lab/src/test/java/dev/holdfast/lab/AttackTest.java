@@ -57,18 +57,18 @@ class AttackTest {
             AgentProcess agent,
             AgentProcess other,
             Attacker stranger,
-            Attacker neighbour,
+            Attacker neighbor,
             Attacker local,
             JsonNode instance) {
         String address() {
             return agent.host().address();
         }
 
-        void connections(byte[] said) {
+        void connections(byte[] payload) {
             for (int i = 0; i < 2; i++) {
-                stranger.connections(address(), said);
-                neighbour.connections(address(), said);
-                local.connections("127.0.0.1", said);
+                stranger.connections(address(), payload);
+                neighbor.connections(address(), payload);
+                local.connections("127.0.0.1", payload);
             }
         }
     }
@@ -113,7 +113,7 @@ class AttackTest {
             case WRONG_TOKEN ->
                 times(4, () -> {
                     stranger.handshakes(address, "no secret of theirs, and long enough", "");
-                    scene.neighbour().handshakes(address, "no secret of theirs, and long enough", "");
+                    scene.neighbor().handshakes(address, "no secret of theirs, and long enough", "");
                 });
             case INSIDER_HANDSHAKES -> times(4, () -> stranger.handshakes(address, SECRET, ""));
             case INSIDER_MESSAGES ->
@@ -129,15 +129,15 @@ class AttackTest {
         }
     }
 
-    private static void times(int count, Runnable deed) {
+    private static void times(int count, Runnable action) {
         for (int i = 0; i < count; i++) {
-            deed.run();
+            action.run();
         }
     }
 
     @Test
     void keepsAdvertsAndRolesUnderAllAttacks(Lab lab) {
-        attack(lab, EnumSet.allOf(Attack.class), false).isAcceptable(GAP_BESIDE_OTHERS);
+        attack(lab, EnumSet.allOf(Attack.class), false).assertAcceptable(GAP_BESIDE_OTHERS);
     }
 
     @Test
@@ -175,7 +175,7 @@ class AttackTest {
         if (!table.isEmpty()) {
             Files.writeString(Path.of(table), cost.row(name), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         }
-        cost.isAcceptable(GAP_ALONE);
+        cost.assertAcceptable(GAP_ALONE);
     }
 
     private static AttackCost attack(Lab lab, Set<Attack> attacks, boolean alone) {
@@ -202,7 +202,7 @@ class AttackTest {
             other.restart();
             long up = System.nanoTime();
             awaitConnected(agent, other);
-            cost = cost.withReturn(Duration.ofNanos(System.nanoTime() - up));
+            cost = cost.withReconnectTime(Duration.ofNanos(System.nanoTime() - up));
             System.out.println(attacks + ": " + cost);
         }
         if (attacks.contains(Attack.ADVERTS)) {

@@ -55,7 +55,7 @@ final class Attacker implements AutoCloseable {
     private volatile boolean closed;
 
     /** One iteration of an attack. */
-    private interface Deed {
+    private interface Action {
         void run() throws IOException;
     }
 
@@ -115,7 +115,7 @@ final class Attacker implements AutoCloseable {
                 ByteBuffer mac = ByteBuffer.allocate(6).put((byte) 2);
                 for (int i = 0; !closed; i++) {
                     socket.announce(ifindex, mac.putInt(1, i).array(), vip);
-                    breathe(BETWEEN_PACKETS);
+                    throttle(BETWEEN_PACKETS);
                 }
                 return true;
             }
@@ -152,7 +152,7 @@ final class Attacker implements AutoCloseable {
                     datagram.asByteBuffer().putInt(Ipv4Header.MIN_LENGTH + unsigned.length + 4, (int)
                             (System.currentTimeMillis() / 1000));
                     libc.sendmsg(socket.fd(), message, 0);
-                    breathe(BETWEEN_PACKETS);
+                    throttle(BETWEEN_PACKETS);
                 }
             }
             return true;
@@ -160,7 +160,7 @@ final class Attacker implements AutoCloseable {
     }
 
     /** Keeps opening connections to the peer channel, each of which sends the given bytes and then goes idle. */
-    void connections(String address, byte[] said) {
+    void connections(String address, byte[] payload) {
         Deque<Socket> open = new ArrayDeque<>();
         begin(() -> {
             if (open.size() >= OPEN) {
@@ -170,7 +170,7 @@ final class Attacker implements AutoCloseable {
             open.add(socket);
             socket.setSoLinger(true, 0);
             socket.connect(channel(address), 2_000);
-            socket.getOutputStream().write(said);
+            socket.getOutputStream().write(payload);
         });
     }
 
@@ -219,10 +219,10 @@ final class Attacker implements AutoCloseable {
             try (Socket socket = new Socket()) {
                 socket.setSoTimeout(5_000);
                 socket.connect(channel(address), 2_000);
-                SSLSocket tls = insider.shakeHands(socket, channel(address));
+                SSLSocket tls = insider.handshake(socket, channel(address));
                 while (!closed && !message.isEmpty()) {
-                    Insider.say(tls, message.replace("SERIAL", Long.toString(System.nanoTime())));
-                    breathe(BETWEEN_MESSAGES);
+                    Insider.send(tls, message.replace("SERIAL", Long.toString(System.nanoTime())));
+                    throttle(BETWEEN_MESSAGES);
                 }
             }
         });
@@ -233,9 +233,9 @@ final class Attacker implements AutoCloseable {
      * reload.
      */
     void files(AgentProcess agent) {
-        String folder = agent.host().directory().toString();
+        String directory = agent.host().directory().toString();
         begin(() -> {
-            for (String making : List.of(
+            for (String command : List.of(
                     "mkfifo holdfast.conf",
                     "ln -s /dev/zero holdfast.conf",
                     "mkdir holdfast.conf",
@@ -245,7 +245,7 @@ final class Attacker implements AutoCloseable {
                 Command.run("sh", "-c", """
                         cd "$1" && rm -rf holdfast.conf && %s
                         find state -type f -exec sh -c 'head -c 1000 /dev/urandom > "$1"' sh {} ';'
-                        """.formatted(making), "sh", folder);
+                        """.formatted(command), "sh", directory);
                 agent.process().signal("HUP");
                 pause(3_000);
             }
@@ -256,12 +256,12 @@ final class Attacker implements AutoCloseable {
         return new InetSocketAddress(InetAddress.ofLiteral(address), CHANNEL_PORT);
     }
 
-    private void begin(Deed deed) {
+    private void begin(Action action) {
         start(new Thread(() -> host.call(() -> {
             while (!closed) {
                 try {
-                    breathe(BETWEEN_MESSAGES);
-                    deed.run();
+                    throttle(BETWEEN_MESSAGES);
+                    action.run();
                 } catch (IOException e) {
                     // The connection was refused or closed, so try again.
                     pause(10);
@@ -277,7 +277,7 @@ final class Attacker implements AutoCloseable {
         thread.start();
     }
 
-    private void breathe(long micros) {
+    private void throttle(long micros) {
         if (!alone) {
             LockSupport.parkNanos(micros * 1_000);
         }

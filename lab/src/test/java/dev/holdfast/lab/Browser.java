@@ -35,20 +35,20 @@ final class Browser implements AutoCloseable {
     private final OutputStream commands;
     private final InputStream answers;
     private final Map<Integer, JsonNode> answered = new HashMap<>();
-    private final List<String> complaints = new ArrayList<>();
+    private final List<String> errors = new ArrayList<>();
     private final LabProcess process;
     private String session = "";
-    private int last;
+    private int lastId;
 
-    private Browser(Path folder, Function<List<String>, LabProcess> starter) throws IOException {
-        Path in = folder.resolve("devtools-in");
-        Path out = folder.resolve("devtools-out");
+    private Browser(Path directory, Function<List<String>, LabProcess> starter) throws IOException {
+        Path in = directory.resolve("devtools-in");
+        Path out = directory.resolve("devtools-out");
         Command.run("mkfifo", in.toString(), out.toString()).orThrow();
         process = starter.apply(List.of("sh", "-c", """
             exec chromium --headless --no-sandbox --disable-gpu --disable-quic --no-first-run \
             --disable-background-networking --disable-component-update --disable-sync --disable-dev-shm-usage \
             --user-data-dir=%s/chromium --remote-debugging-pipe about:blank 3<%s 4>%s
-            """.formatted(folder, in, out)));
+            """.formatted(directory, in, out)));
         commands = new FileOutputStream(in.toFile());
         answers = new BufferedInputStream(new FileInputStream(out.toFile()));
         Thread.ofPlatform().daemon().name("lab-browser").start(this::read);
@@ -60,15 +60,15 @@ final class Browser implements AutoCloseable {
     }
 
     /** Starts a browser with a blank page on this machine, without a lab. */
-    static Browser start(Path folder) {
+    static Browser start(Path directory) {
         return start(
-                folder,
-                command -> LabProcess.start("chromium", command, folder, folder.resolve("chromium.log"), List.of()));
+                directory,
+                command -> LabProcess.start("chromium", command, directory, directory.resolve("chromium.log"), List.of()));
     }
 
-    private static Browser start(Path folder, Function<List<String>, LabProcess> starter) {
+    private static Browser start(Path directory, Function<List<String>, LabProcess> starter) {
         try {
-            Browser browser = new Browser(folder, starter);
+            Browser browser = new Browser(directory, starter);
             String target = browser.call("Target.createTarget", Map.of("url", "about:blank"))
                     .path("targetId")
                     .asText();
@@ -95,7 +95,7 @@ final class Browser implements AutoCloseable {
      * @param width the width in CSS pixels; a value below 500 emulates a phone
      * @param scheme {@code dark} or {@code light}
      */
-    void look(int width, String scheme) {
+    void emulate(int width, String scheme) {
         call(
                 "Emulation.setDeviceMetricsOverride",
                 Map.of("width", width, "height", 844, "deviceScaleFactor", 1, "mobile", width < 500));
@@ -117,25 +117,25 @@ final class Browser implements AutoCloseable {
     }
 
     /** Saves a screenshot of the whole page. */
-    void picture(Path file) {
-        JsonNode picture = call("Page.captureScreenshot", Map.of("format", "png", "captureBeyondViewport", true));
+    void screenshot(Path file) {
+        JsonNode screenshot = call("Page.captureScreenshot", Map.of("format", "png", "captureBeyondViewport", true));
         try {
             Files.createDirectories(file.getParent());
-            Files.write(file, Base64.getDecoder().decode(picture.path("data").asText()));
+            Files.write(file, Base64.getDecoder().decode(screenshot.path("data").asText()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** Returns the page's uncaught exceptions and security violations. */
-    List<String> complaints() {
+    List<String> errors() {
         synchronized (answered) {
-            return List.copyOf(complaints);
+            return List.copyOf(errors);
         }
     }
 
     private JsonNode call(String method, Map<String, Object> parameters) {
-        int id = ++last;
+        int id = ++lastId;
         ObjectNode command = JSON.createObjectNode().put("id", id).put("method", method);
         command.set("params", JSON.valueToTree(parameters));
         if (!session.isEmpty()) {
@@ -163,7 +163,7 @@ final class Browser implements AutoCloseable {
         try {
             for (int next = answers.read(); next >= 0; next = answers.read()) {
                 if (next == 0) {
-                    take(message.toString(StandardCharsets.UTF_8));
+                    dispatch(message.toString(StandardCharsets.UTF_8));
                     message.reset();
                 } else {
                     message.write(next);
@@ -174,17 +174,17 @@ final class Browser implements AutoCloseable {
         }
     }
 
-    private void take(String text) throws JsonProcessingException {
+    private void dispatch(String text) throws JsonProcessingException {
         JsonNode message = JSON.readTree(text);
         String method = message.path("method").asText();
         synchronized (answered) {
             if (message.has("id")) {
                 answered.put(message.path("id").asInt(), message);
             } else if (method.equals("Runtime.exceptionThrown")) {
-                complaints.add(message.path("params").toString());
+                errors.add(message.path("params").toString());
             } else if (method.equals("Log.entryAdded")
                     && message.at("/params/entry/source").asText().equals("security")) {
-                complaints.add(message.at("/params/entry/text").asText());
+                errors.add(message.at("/params/entry/text").asText());
             }
         }
     }

@@ -24,17 +24,17 @@ class ClientsServedTest {
     private static final Duration PROMISED = Duration.ofSeconds(75);
 
     @Test
-    void leavesHolderThatDropsOverlayPackets(Lab lab) {
+    void leavesOwnerThatDropsOverlayPackets(Lab lab) {
         SwarmCluster cluster = SwarmCluster.start(lab, 1, 2);
-        Dockerd holder = cluster.managers().getFirst();
+        Dockerd owner = cluster.managers().getFirst();
         List<String> overlay = List.of("--network=backend", "--endpoint-mode=dnsrr");
         Swarm.createWebService(
-                holder,
+                owner,
                 "proxy",
                 Stream.concat(overlay.stream(), Swarm.AT_PORT_80_OF_EACH_HOST.stream())
                         .toList());
         Swarm.createWebService(
-                holder,
+                owner,
                 "db",
                 Stream.concat(overlay.stream(), Stream.of("--constraint=node.hostname==w2"))
                         .toList());
@@ -46,11 +46,11 @@ class ClientsServedTest {
                         "sh",
                         "-c",
                         "curl -s -m 2 --noproxy '*' 'http://%s%sdb' | grep w2".formatted(VIP, WebPages.ASK));
-        lab.awaitSoleOwner(holder.host(), VIP, LIMIT);
+        lab.awaitSoleOwner(owner.host(), VIP, LIMIT);
         Await.until("the database through the proxy", LIMIT, served);
         Await.untilEqual("the problems", LIMIT, agents.getLast()::problems, List.of());
 
-        holder.host()
+        owner.host()
                 .exec(
                         "nft",
                         "add table inet lab; add chain inet lab in { type filter hook input priority -10; };"
@@ -65,7 +65,7 @@ class ClientsServedTest {
         assertThat(dropped.until(Instant.now())).isLessThan(PROMISED);
         System.out.println(agents.getFirst().tryCommand("status").out());
 
-        holder.docker("network", "create", "--driver=overlay", "--opt=encrypted", "secure");
+        owner.docker("network", "create", "--driver=overlay", "--opt=encrypted", "secure");
         String doctor = agents.getFirst().tryCommand("doctor").out();
         System.out.println(doctor);
         assertThat(doctor.lines())
@@ -73,9 +73,9 @@ class ClientsServedTest {
                         "Not tested: IP protocol 50 (ESP), which encrypted overlay networks need between the hosts (secure). To allow it in ufw, run: sudo ufw allow proto esp from NETWORK");
         doctor.lines()
                 .filter(line -> line.strip().startsWith("nft insert"))
-                .forEach(line -> holder.host().exec("sh", "-c", line));
+                .forEach(line -> owner.host().exec("sh", "-c", line));
         Await.untilEqual("the problems", LIMIT, agents.getLast()::problems, List.of());
-        assertThat(holder.host().holds(VIP)).isFalse();
+        assertThat(owner.host().holds(VIP)).isFalse();
     }
 
     /** Docker picks the ingress subnet without looking at the hosts' own network. */

@@ -14,7 +14,7 @@ enum ColdBoot implements SwarmTrial.Scenario {
             trial.powerOn(trial.managers());
             SwarmCluster.awaitLeader(trial.managers(), SwarmTrial.RAFT);
             trial.took("leader", on);
-            whole(trial, on, 0);
+            assertRecovered(trial, on, 0);
         }
     },
     /** The last host boots a minute before the others, and must not conclude that they are lost. */
@@ -25,8 +25,8 @@ enum ColdBoot implements SwarmTrial.Scenario {
             SwarmTrial.pass(LATER);
             trial.assertForces(0);
             Instant on = Instant.now();
-            trial.powerOn(trial.managersBut(List.of(trial.managers().getLast())));
-            whole(trial, on, 0);
+            trial.powerOn(trial.managersExcept(List.of(trial.managers().getLast())));
+            assertRecovered(trial, on, 0);
         }
     },
     /** The hosts boot in reverse order, 20 s apart. */
@@ -39,7 +39,7 @@ enum ColdBoot implements SwarmTrial.Scenario {
                 trial.powerOn(List.of(engine));
                 SwarmTrial.pass(Duration.ofSeconds(20));
             }
-            whole(trial, on, 0);
+            assertRecovered(trial, on, 0);
         }
     },
     /** Only the last host boots, and it recovers the Swarm. */
@@ -68,12 +68,12 @@ enum ColdBoot implements SwarmTrial.Scenario {
     abstract void powerOn(SwarmTrial trial);
 
     @Override
-    public void tell(SwarmTrial trial) {
+    public void run(SwarmTrial trial) {
         trial.powerOff();
         powerOn(trial);
     }
 
-    private static void whole(SwarmTrial trial, Instant since, long forces) {
+    private static void assertRecovered(SwarmTrial trial, Instant since, long forces) {
         trial.assertRecovered(since);
         trial.waitOutHold();
         trial.assertForces(forces);

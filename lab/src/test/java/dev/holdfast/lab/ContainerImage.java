@@ -56,7 +56,7 @@ final class ContainerImage {
         if (archive != null) {
             return;
         }
-        Path folder = engine.host().directory();
+        Path directory = engine.host().directory();
         ReadmeContainer.unpackBaseImage(ROOT);
         Command.run(LONG, List.of("env", "--chdir=" + ROOT, "sh", "-ec", """
                 ./mvnw --quiet -pl agent -am dependency:go-offline
@@ -67,7 +67,7 @@ final class ContainerImage {
                 cp -rL "$(.mvn/find-jdk)" $0/usr/lib/jvm/ || true  # A distribution's JDK has dangling links.
                 cp -r ~/.m2/repository $0/root/.m2/
                 ln -s /maven/bin/mvn $0/usr/bin/
-                """, folder + "/tools"))
+                """, directory + "/tools"))
                 .orThrow();
         Path saved = ROOT.resolve("target/image.tar");
         String output = engine.host()
@@ -83,7 +83,7 @@ final class ContainerImage {
                 tar -c -C %s/tools . | docker import - lab/maven
                 DOCKER_BUILDKIT=0 BUILD_IMAGE=lab/maven BASE_IMAGE=lab/debian ./dev image 2>&1
                 docker save --output %s holdfast
-                """.formatted(folder, saved));
+                """.formatted(directory, saved));
         assertThat(output).doesNotContain("the AOT cache is only partly trained");
         archive = saved.toString();
     }

@@ -56,7 +56,7 @@ class ContainerStoryTest {
         SwarmCluster cluster = startSwarm(lab);
         Machines machines = new Machines(cluster, FailoverTool.HOLDFAST, "--alerts", AlertReceiver.URL);
 
-        tell(
+        runScenario(
                 cluster,
                 new Hosts(
                         machines::shutDown,
@@ -87,7 +87,7 @@ class ContainerStoryTest {
             engines.forEach(ContainerStoryTest::provideSystemctl);
         };
 
-        tell(
+        runScenario(
                 cluster,
                 new Hosts(
                         engine -> {
@@ -131,7 +131,7 @@ class ContainerStoryTest {
         return cluster;
     }
 
-    private void tell(SwarmCluster cluster, Hosts hosts) throws IOException {
+    private void runScenario(SwarmCluster cluster, Hosts hosts) throws IOException {
         List<Dockerd> lost = cluster.engines().subList(0, 2);
         Dockerd survivor = cluster.engines().getLast();
         Prometheus prometheus = Prometheus.start(
@@ -200,10 +200,10 @@ class ContainerStoryTest {
         // The forced recovery may happen before any poll has noticed the lost quorum.
         List<String> kinds = events.findValuesAsText("kind");
         assertThat(Collections.frequency(kinds, "quorum-back")).isEqualTo(Collections.frequency(kinds, "quorum-lost"));
-        Matcher told = Pattern.compile("b is reachable again after (\\d+) min(?: (\\d+) s)?")
+        Matcher matcher = Pattern.compile("b is reachable again after (\\d+) min(?: (\\d+) s)?")
                 .matcher(events.toString());
-        assertThat(told.find()).isTrue();
-        assertThat(Duration.parse("PT%sM%sS".formatted(told.group(1), Objects.requireNonNullElse(told.group(2), "0"))))
+        assertThat(matcher.find()).isTrue();
+        assertThat(Duration.parse("PT%sM%sS".formatted(matcher.group(1), Objects.requireNonNullElse(matcher.group(2), "0"))))
                 .isCloseTo(absence, Duration.ofSeconds(45));
         assertThat(events.toString()).contains("c restarted Docker. Reason:", "c recovered the Swarm in ");
     }

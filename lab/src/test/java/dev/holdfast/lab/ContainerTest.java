@@ -205,7 +205,7 @@ class ContainerTest {
             lost.kill();
         }
 
-        Await.until("the address on the survivor", SOON, () -> survivor.host().holds(Router.VIP));
+        Await.until("the VIP on the survivor", SOON, () -> survivor.host().holds(Router.VIP));
         survivor.awaitForceCall(LONG);
         List<ProcessHandle> crashed = processes(survivor, AGENT);
         signalAgent(survivor, "KILL");
@@ -217,7 +217,7 @@ class ContainerTest {
         signalAgent(survivor, "CONT");
 
         Await.until(
-                "the end of the heal",
+                "the end of the recovery",
                 LONG,
                 () -> survivor.host()
                         .read("host/var/lib/holdfast/heal-journal.jsonl")

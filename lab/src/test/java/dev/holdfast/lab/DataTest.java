@@ -44,7 +44,7 @@ class DataTest {
             for (String name : List.of("db", "tied", "cache")) {
                 Await.until(
                         name + " to wait for its host",
-                        SwarmTrial.REUNION,
+                        SwarmTrial.REJOIN,
                         () -> survivor.dockerSucceeds("node", "ls")
                                 && survivor.docker("service", "ps", name).contains("Pending"));
             }
@@ -58,11 +58,11 @@ class DataTest {
 
             trial.manager(2).host().link().restore();
             trial.agent(trial.manager(2)).restart();
-            trial.cluster().awaitAllManagers(SwarmTrial.REUNION);
+            trial.cluster().awaitAllManagers(SwarmTrial.REJOIN);
             Await.until("db to run on its original host", SwarmTrial.RAFT, () -> runs(trial.manager(2), "db"));
             Await.until(
                     "the temporary pin to be removed",
-                    SwarmTrial.REUNION,
+                    SwarmTrial.REJOIN,
                     () -> spec(survivor, "db").matches("(?!.*(holdfast|==m2)).+"));
             assertThat(spec(survivor, "tied")).contains("node.hostname==m2");
             assertThat(survivor.docker("volume", "ls", "-q").lines()).containsExactly("cache");
@@ -94,15 +94,15 @@ class DataTest {
                     awaitStatus(agent, "A recovery could not protect replicas");
 
                     loseLeader(trial);
-                    agent.awaitRefusal("data-at-risk", SwarmTrial.REUNION);
+                    agent.awaitRefusal("data-at-risk", SwarmTrial.REJOIN);
                     assertThat(agent.tryCommand("status").out()).contains("make replicas global", "holdfast heal now");
-                    Await.holdsFor("no force", SwarmTrial.SOON, () -> survivor.forceCalls() == 0);
+                    Await.holdsFor("no forced recovery", SwarmTrial.SOON, () -> survivor.forceCalls() == 0);
 
                     List<String> stopped = tasks(survivor);
-                    agent.tryCommand(SwarmTrial.REUNION, "heal", "now", "--yes").orThrow();
+                    agent.tryCommand(SwarmTrial.REJOIN, "heal", "now", "--yes").orThrow();
                     Await.untilEqual(
                             "new tasks",
-                            SwarmTrial.REUNION,
+                            SwarmTrial.REJOIN,
                             () -> tasks(survivor).stream()
                                     .filter(id -> !stopped.contains(id))
                                     .map(task -> task.substring(0, task.indexOf('.')))
@@ -149,8 +149,8 @@ class DataTest {
                     Await.until("a replacement", SwarmTrial.RAFT, () -> hasDbTask(survivor, "ready"));
                     trial.manager(3).host().link().cut();
 
-                    Await.until("db to wait for its host", SwarmTrial.REUNION, () -> hasDbTask(survivor, "pending"));
-                    Await.until("the replacement to end", SwarmTrial.REUNION, () -> hasDbTask(survivor, "shutdown"));
+                    Await.until("db to wait for its host", SwarmTrial.REJOIN, () -> hasDbTask(survivor, "pending"));
+                    Await.until("the replacement to end", SwarmTrial.REJOIN, () -> hasDbTask(survivor, "shutdown"));
                     trial.assertForces(1);
                     assertThat(data.resolve("starts")).hasContent("m2");
                 });
@@ -162,7 +162,7 @@ class DataTest {
      */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void startsNoSecondWriterOnWorkerThatSwarmHasGivenUp(boolean frozen, Lab lab, @TempDir Path data) throws Exception {
+    void startsNoSecondWriterOnWorkerThatSwarmMarkedDown(boolean frozen, Lab lab, @TempDir Path data) throws Exception {
         String name = "a worker finds the recovering manager late" + (frozen ? ", whose agent is frozen" : "");
         SwarmTrial.run(name, lab, Setup.of(2).withWorkers(1), trial -> {
             Dockerd survivor = trial.manager(1);
@@ -175,14 +175,14 @@ class DataTest {
             trial.manager(2).host().link().cut();
             Await.until(
                     "the snapshot",
-                    SwarmTrial.REUNION,
+                    SwarmTrial.REJOIN,
                     () -> survivor.host().read("state/heal-journal.jsonl").contains("\"action\":\"snapshot\""));
             if (frozen) {
                 agent.process().signalAll("STOP");
             }
-            Await.until("the worker to be marked Down", SwarmTrial.REUNION, () -> isListedAs(survivor, "w1", "down"));
+            Await.until("the worker to be marked Down", SwarmTrial.REJOIN, () -> isListedAs(survivor, "w1", "down"));
             worker.host().exec("ip", "rule", "del", "ipproto", "tcp", "dport", "2377", "prohibit");
-            Await.until("the worker to be back", SwarmTrial.REUNION, () -> isListedAs(survivor, "w1", "ready"));
+            Await.until("the worker to be back", SwarmTrial.REJOIN, () -> isListedAs(survivor, "w1", "ready"));
             if (frozen) {
                 Await.holdsFor(
                         "one writer", SwarmTrial.SOON, () -> tasks(worker).size() <= 1);
@@ -192,7 +192,7 @@ class DataTest {
             Path log = data.resolve("db");
             Await.until(
                     "a new writer",
-                    SwarmTrial.REUNION,
+                    SwarmTrial.REJOIN,
                     () -> writers(worker, log).size() > 1 && tasks(worker).size() == 1);
             assertThat(writers(worker, log)).doesNotHaveDuplicates();
         });
@@ -225,18 +225,18 @@ class DataTest {
             loseLeader(trial);
             Await.until(
                     "the restart of Docker",
-                    SwarmTrial.REUNION,
+                    SwarmTrial.REJOIN,
                     () -> survivor.disruptiveActions().size() > 1);
             Await.until(
                     "Swarm to stop restarting both clients while db waits",
-                    SwarmTrial.REUNION,
+                    SwarmTrial.REJOIN,
                     () -> hasDbTask(survivor, "pending")
                             && clientStates(survivor).isEmpty());
 
             dataHost.host().link().restore();
             trial.agent(dataHost).restart();
             List<String> running = List.of("running", "running");
-            Await.untilEqual("both clients", SwarmTrial.REUNION, () -> clientStates(survivor), running);
+            Await.untilEqual("both clients", SwarmTrial.REJOIN, () -> clientStates(survivor), running);
             Await.holdsFor(
                     "both clients",
                     SwarmTrial.SOON,
@@ -325,7 +325,7 @@ class DataTest {
         trial.manager(2).host().link().cut();
         Await.until(
                 "the leader to be gone",
-                SwarmTrial.REUNION,
+                SwarmTrial.REJOIN,
                 () -> !trial.manager(1).dockerSucceeds("node", "ls"));
         agent.restart();
     }

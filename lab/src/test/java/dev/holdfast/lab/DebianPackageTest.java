@@ -32,7 +32,7 @@ class DebianPackageTest {
     private static final Duration PLANNED = Duration.ofMillis(1500);
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static Path first;
     private static Path second;
@@ -43,8 +43,8 @@ class DebianPackageTest {
         second = build("1.0.1", "two");
     }
 
-    private static Path build(String version, String subfolder) throws IOException {
-        return build(version, Files.createDirectories(folder.resolve(subfolder)));
+    private static Path build(String version, String subdirectory) throws IOException {
+        return build(version, Files.createDirectories(directory.resolve(subdirectory)));
     }
 
     static Path build(String version, Path target) {
@@ -264,7 +264,7 @@ class DebianPackageTest {
         await(debian, "ActiveState", "active");
         lab.awaitSoleOwner(a, Router.VIP, SOON);
 
-        isStartedAgainWhateverEndsIt(debian);
+        assertRestartsAfterAnyExit(debian);
         lab.awaitSoleOwner(a, Router.VIP, SOON);
 
         // An invalid configuration is reported once, and systemd does not retry the start.
@@ -275,7 +275,7 @@ class DebianPackageTest {
         lab.awaitSoleOwner(b, Router.VIP, SOON);
     }
 
-    private static void isStartedAgainWhateverEndsIt(Debian debian) throws IOException {
+    private static void assertRestartsAfterAnyExit(Debian debian) throws IOException {
         int restarts = 1;
         for (String signal : List.of("KILL", "ABRT")) {
             debian.run("systemctl", "kill", "--signal=" + signal, "--kill-whom=main", UNIT)
@@ -299,7 +299,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void upgradeKeepsConfigurationAndHandsAddressOver(Lab lab) throws IOException {
+    void upgradeKeepsConfigurationAndHandsOverVip(Lab lab) throws IOException {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host client = lab.host("client");
@@ -390,7 +390,7 @@ class DebianPackageTest {
                 "rm /etc/holdfast/holdfast.conf",
                 FILL_TMP
             })
-    void upgradeLeavesLastHolderRunningIfNoAgentCouldStart(String damage, Lab lab) throws IOException {
+    void upgradeLeavesLastOwnerRunningIfNoAgentCouldStart(String damage, Lab lab) throws IOException {
         Host a = lab.host("a");
         Debian debian = Debian.boot(a, lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         install(debian, first);
@@ -416,7 +416,7 @@ class DebianPackageTest {
      * configuration.
      */
     @Test
-    void upgradeWarnsAboutMissingFolderInDropIn(Lab lab) throws IOException {
+    void upgradeWarnsAboutMissingDirectoryInDropIn(Lab lab) throws IOException {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Debian debian = boot(a, lab);

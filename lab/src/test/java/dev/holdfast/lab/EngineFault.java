@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.EngineProxy.Call;
 import dev.holdfast.lab.EngineProxy.Lost;
-import dev.holdfast.lab.EngineProxy.Meddler;
+import dev.holdfast.lab.EngineProxy.Interceptor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -18,49 +18,49 @@ enum EngineFault implements SwarmTrial.Scenario {
     /** The force call succeeds but its response is lost, so the agent has to determine the result itself. */
     ANSWER_LOST("quorum lost, the answer to the force is lost") {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd survivor = survivor(trial);
-            trial.proxy(survivor).tamper(new Meddler() {
+            trial.proxy(survivor).intercept(new Interceptor() {
                 @Override
-                public void answer(Call call) throws Lost {
+                public void response(Call call) throws Lost {
                     if (call.isForce()) {
                         throw new Lost();
                     }
                 }
             });
-            QuorumLoss.loseForGood(trial, lost(trial));
+            QuorumLoss.loseAndRecover(trial, lost(trial));
             trial.agent(survivor).process().awaitLine("quorum recovered", SwarmTrial.RAFT);
             assertThat(trial.agent(survivor).metric("holdfast_swarm_forced_recoveries_total", "result", "success"))
                     .isOne();
-            backAgain(trial, 1);
+            reconnectLostManagers(trial, 1);
         }
     },
     /** Every response is delayed by three seconds. */
     SLOW("quorum lost, the engine answers 3 s late") {
         @Override
-        public void tell(SwarmTrial trial) {
-            trial.proxy(survivor(trial)).tamper(new Meddler() {
+        public void run(SwarmTrial trial) {
+            trial.proxy(survivor(trial)).intercept(new Interceptor() {
                 @Override
-                public void answer(Call call) throws InterruptedException {
+                public void response(Call call) throws InterruptedException {
                     Thread.sleep(Duration.ofSeconds(3));
                 }
             });
             Instant cut = Instant.now();
             lost(trial).forEach(engine -> engine.host().link().cut());
             // The delays of all calls before the forced recovery add up. We measured 56 s and 65 s.
-            QuorumLoss.awaitHealed(trial, survivor(trial), cut, Duration.ofSeconds(80));
-            backAgain(trial, 1);
+            QuorumLoss.awaitRecovery(trial, survivor(trial), cut, Duration.ofSeconds(80));
+            reconnectLostManagers(trial, 1);
         }
     },
     /** Every third response is lost, possibly including the one to the force call, which must never be repeated. */
     LOSING_SOME("quorum lost, each third answer of the engine is lost") {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd survivor = survivor(trial);
             AtomicInteger calls = new AtomicInteger();
-            trial.proxy(survivor).tamper(new Meddler() {
+            trial.proxy(survivor).intercept(new Interceptor() {
                 @Override
-                public void answer(Call call) throws Lost {
+                public void response(Call call) throws Lost {
                     if (calls.incrementAndGet() % 3 == 0) {
                         throw new Lost();
                     }
@@ -68,24 +68,24 @@ enum EngineFault implements SwarmTrial.Scenario {
             });
             Instant cut = Instant.now();
             lost(trial).forEach(engine -> engine.host().link().cut());
-            QuorumLoss.awaitHealed(trial, survivor, cut, Duration.ofMinutes(2));
-            backAgain(trial, 1);
+            QuorumLoss.awaitRecovery(trial, survivor, cut, Duration.ofMinutes(2));
+            reconnectLostManagers(trial, 1);
         }
     },
     /** Docker does not respond while the others elect a leader. The agent must not mistake that for a lost quorum. */
     SILENT("leader's host cut, the engine of the next MASTER does not answer") {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd leader = trial.manager(1);
             trial.stopTracking(trial.manager(2));
-            trial.proxy(trial.manager(2)).tamper(new Meddler() {
+            trial.proxy(trial.manager(2)).intercept(new Interceptor() {
                 @Override
                 public void request(Call call) throws InterruptedException {
                     Thread.sleep(Duration.ofMinutes(10));
                 }
             });
             Instant cut = leader.host().link().cut();
-            SwarmCluster.awaitLeader(trial.managersBut(List.of(leader)), SwarmTrial.RAFT);
+            SwarmCluster.awaitLeader(trial.managersExcept(List.of(leader)), SwarmTrial.RAFT);
             trial.took("leader", cut);
             Await.until(
                     "m2 to be MASTER",
@@ -93,7 +93,7 @@ enum EngineFault implements SwarmTrial.Scenario {
                     () -> trial.manager(2).host().holds(Router.VIP));
             trial.waitOutHold();
             trial.assertForces(0);
-            trial.proxy(trial.manager(2)).tamper(Meddler.NONE);
+            trial.proxy(trial.manager(2)).intercept(Interceptor.NONE);
             Instant restored = Instant.now();
             leader.host().link().restore();
             trial.assertRecovered(restored);
@@ -112,10 +112,10 @@ enum EngineFault implements SwarmTrial.Scenario {
     }
 
     private static Dockerd survivor(SwarmTrial trial) {
-        return trial.managersBut(lost(trial)).getFirst();
+        return trial.managersExcept(lost(trial)).getFirst();
     }
 
-    private static void backAgain(SwarmTrial trial, long forces) {
+    private static void reconnectLostManagers(SwarmTrial trial, long forces) {
         trial.waitOutHold();
         Instant restored = Instant.now();
         lost(trial).forEach(engine -> engine.host().link().restore());

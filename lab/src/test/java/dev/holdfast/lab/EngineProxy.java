@@ -24,7 +24,7 @@ final class EngineProxy implements AutoCloseable {
     private final Path engineSocket;
     private final Path socket;
     private final List<SocketChannel> open = new CopyOnWriteArrayList<>();
-    private volatile Meddler meddler = Meddler.NONE;
+    private volatile Interceptor interceptor = Interceptor.NONE;
 
     /** Thrown by an interceptor to close the connection without a response. */
     static final class Lost extends Exception {
@@ -32,14 +32,14 @@ final class EngineProxy implements AutoCloseable {
     }
 
     /** Intercepts calls. Each method may block to delay the call, or throw to drop it. */
-    interface Meddler {
-        Meddler NONE = new Meddler() {};
+    interface Interceptor {
+        Interceptor NONE = new Interceptor() {};
 
         /** Called before the request is forwarded to Docker. */
         default void request(Call call) throws Lost, InterruptedException {}
 
         /** Called after Docker has responded, and before the response is forwarded to the agent. */
-        default void answer(Call call) throws Lost, InterruptedException {}
+        default void response(Call call) throws Lost, InterruptedException {}
     }
 
     /**
@@ -62,7 +62,7 @@ final class EngineProxy implements AutoCloseable {
     }
 
     /** Starts a proxy in front of a Docker daemon. It is closed with the lab. */
-    static EngineProxy before(Dockerd engine, Lab lab) {
+    static EngineProxy inFrontOf(Dockerd engine, Lab lab) {
         Path socket = engine.host().directory().resolve("proxy.sock");
         try {
             ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
@@ -83,8 +83,8 @@ final class EngineProxy implements AutoCloseable {
     }
 
     /** Sets the interceptor for all subsequent calls. */
-    void tamper(Meddler with) {
-        meddler = with;
+    void intercept(Interceptor with) {
+        interceptor = with;
     }
 
     private void accept() {
@@ -110,14 +110,14 @@ final class EngineProxy implements AutoCloseable {
             String[] words = head.split(" ", 3);
             Call call =
                     new Call(words[0], words[1].replaceFirst("\\?.*", ""), new String(body, StandardCharsets.UTF_8));
-            Meddler now = meddler;
+            Interceptor now = interceptor;
             now.request(call);
             OutputStream out = Channels.newOutputStream(client);
-            ByteArrayOutputStream answer = new ByteArrayOutputStream();
+            ByteArrayOutputStream response = new ByteArrayOutputStream();
             // The event stream never ends, so it cannot be buffered.
-            ask(alone(head), body, call.path().endsWith("/events") ? out : answer);
-            now.answer(call);
-            answer.writeTo(out);
+            forward(withConnectionClose(head), body, call.path().endsWith("/events") ? out : response);
+            now.response(call);
+            response.writeTo(out);
             out.flush();
         } catch (IOException | Lost e) {
             // Close the connection without a response, as a crashed proxy would.
@@ -128,18 +128,18 @@ final class EngineProxy implements AutoCloseable {
         }
     }
 
-    private void ask(String head, byte[] body, OutputStream answer) throws IOException {
+    private void forward(String head, byte[] body, OutputStream response) throws IOException {
         try (SocketChannel engine = SocketChannel.open(UnixDomainSocketAddress.of(engineSocket))) {
             OutputStream out = Channels.newOutputStream(engine);
             out.write(head.getBytes(StandardCharsets.ISO_8859_1));
             out.write(body);
             out.flush();
-            Channels.newInputStream(engine).transferTo(answer);
+            Channels.newInputStream(engine).transferTo(response);
         }
     }
 
     /** Adds {@code Connection: close}, so that the end of the stream marks the end of the response. */
-    private static String alone(String head) {
+    private static String withConnectionClose(String head) {
         return head.replaceAll("(?im)^connection:.*\r\n", "")
                 .replaceFirst("\r\n\r\n$", "\r\nConnection: close\r\n\r\n");
     }

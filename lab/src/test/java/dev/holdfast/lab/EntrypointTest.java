@@ -26,11 +26,11 @@ class EntrypointTest {
             run  | signal HUP       | 0 | start HUP
             """)
     void forwardsSignalsAndRestartsOnlyCrashedAgent(
-            String command, String firstRun, int status, String told, @TempDir Path folder) throws IOException {
-        Command.Output ended = run(command, firstRun, folder);
+            String command, String firstRun, int status, String expectedOutput, @TempDir Path directory) throws IOException {
+        Command.Output result = run(command, firstRun, directory);
 
-        assertThat(ended.out().lines()).containsExactly(told.split(" ", -1));
-        assertThat(ended.exit()).isEqualTo(status);
+        assertThat(result.out().lines()).containsExactly(expectedOutput.split(" ", -1));
+        assertThat(result.exit()).isEqualTo(status);
     }
 
     /** The watchdog timeout is 3 s here. The sleeps are the agent's behavior under test, and exceed that timeout. */
@@ -46,16 +46,16 @@ class EntrypointTest {
             slow shutdown      | notify READY=1; notify STOPPING=1; sleep 5                      | start
             container paused   | notify READY=1; beat 1; pause 5; sleep 0.5; beat 2              | start
             """)
-    void restartsOnlyHungAgent(String name, String firstRun, String told, @TempDir Path folder) throws IOException {
-        Command.Output ended = run("run", firstRun, folder);
+    void restartsOnlyHungAgent(String name, String firstRun, String expectedOutput, @TempDir Path directory) throws IOException {
+        Command.Output result = run("run", firstRun, directory);
 
-        assertThat(ended.out().lines()).as(name).containsExactly(told.split(" ", -1));
-        assertThat(ended.exit()).isZero();
+        assertThat(result.out().lines()).as(name).containsExactly(expectedOutput.split(" ", -1));
+        assertThat(result.exit()).isZero();
     }
 
     /** Runs the entrypoint in its own process group, with an agent that executes {@code firstRun} on its first start. */
-    private static Command.Output run(String command, String firstRun, Path folder) throws IOException {
-        Path script = Files.writeString(folder.resolve("script"), """
+    private static Command.Output run(String command, String firstRun, Path directory) throws IOException {
+        Path script = Files.writeString(directory.resolve("script"), """
                 #!/bin/sh
                 echo start
                 if ! mkdir "$0.ran"; then
@@ -77,7 +77,7 @@ class EntrypointTest {
                 """ + firstRun);
         // Executing a file that this JVM wrote can fail with ETXTBSY, because a process that another test starts
         // briefly inherits the descriptor. Execute a copy instead.
-        Command.run("install", script.toString(), folder.resolve("holdfast").toString())
+        Command.run("install", script.toString(), directory.resolve("holdfast").toString())
                 .orThrow();
 
         return Command.run(
@@ -85,7 +85,7 @@ class EntrypointTest {
                 "--wait",
                 "env",
                 "--default-signal",
-                "PATH=" + folder + ":/usr/bin:/bin",
+                "PATH=" + directory + ":/usr/bin:/bin",
                 "WATCHDOG_USEC=3000000",
                 Path.of("../deploy/oci/entrypoint").toAbsolutePath().toString(),
                 command);

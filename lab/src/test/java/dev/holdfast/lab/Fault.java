@@ -3,7 +3,7 @@ package dev.holdfast.lab;
 import static dev.holdfast.lab.RouterPair.VIP_4;
 import static dev.holdfast.lab.RouterPair.VIP_6;
 import static dev.holdfast.lab.RouterPair.awaitLogged;
-import static dev.holdfast.lab.RouterPair.printed;
+import static dev.holdfast.lab.RouterPair.logLength;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.AgentProcess.LaunchOptions;
@@ -18,11 +18,11 @@ enum Fault {
     KILLED {
         @Override
         Instant inject(RouterPair routers) {
-            int said = printed(routers.second());
+            int logStart = logLength(routers.second());
             routers.first().process().kill();
-            routers.awaitHolders(Set.of(routers.second()));
-            awaitLogged(routers.second(), said, "\\(VI_4\\) Entering MASTER STATE.*10\\.77\\.0\\.11 was last heard");
-            awaitLogged(routers.second(), said, "\\(VI_6\\) Entering MASTER STATE.*fe80::\\S+ was last heard");
+            routers.awaitOwners(Set.of(routers.second()));
+            awaitLogged(routers.second(), logStart, "\\(VI_4\\) Entering MASTER STATE.*10\\.77\\.0\\.11 was last heard");
+            awaitLogged(routers.second(), logStart, "\\(VI_6\\) Entering MASTER STATE.*fe80::\\S+ was last heard");
             Instant restored = Instant.now();
             routers.first().agent().restart();
             return restored;
@@ -32,21 +32,21 @@ enum Fault {
         @Override
         Instant inject(RouterPair routers) {
             Rival first = routers.first();
-            int firstSaid = printed(first);
-            int secondSaid = printed(routers.second());
+            int firstLogStart = logLength(first);
+            int secondLogStart = logLength(routers.second());
             first.process().signalAll("STOP");
             // keepalived's VIPs stay on the interface while it is frozen, whereas Holdfast's expire.
-            Set<Rival> holders = first.isHoldfast() ? Set.of(routers.second()) : routers.both();
-            routers.awaitHolders(holders);
-            routers.assertHeldBy(holders, Duration.ofSeconds(10));
+            Set<Rival> owners = first.isHoldfast() ? Set.of(routers.second()) : routers.both();
+            routers.awaitOwners(owners);
+            routers.assertOwnedBy(owners, Duration.ofSeconds(10));
             if (!first.isHoldfast()) {
-                awaitLogged(routers.second(), secondSaid, conflictWith(first));
+                awaitLogged(routers.second(), secondLogStart, conflictWith(first));
             }
             Instant restored = Instant.now();
             first.process().signalAll("CONT");
             if (first.isHoldfast()) {
-                awaitLogged(first, firstSaid, "\\(VI_4\\) Entering BACKUP STATE: this host slept");
-                awaitLogged(first, firstSaid, "\\(VI_6\\) Entering BACKUP STATE: this host slept");
+                awaitLogged(first, firstLogStart, "\\(VI_4\\) Entering BACKUP STATE: this host slept");
+                awaitLogged(first, firstLogStart, "\\(VI_6\\) Entering BACKUP STATE: this host slept");
             }
             return restored;
         }
@@ -60,12 +60,12 @@ enum Fault {
     INTERFACE_DOWN {
         @Override
         Instant inject(RouterPair routers) {
-            int said = printed(routers.first());
+            int logStart = logLength(routers.first());
             Host host = routers.first().host();
             host.exec("ip", "link", "set", "eth0", "down");
-            routers.awaitHolders(Set.of(routers.second()));
-            awaitLogged(routers.first(), said, "\\(VI_4\\) Entering FAULT STATE.*interface eth0 is down");
-            awaitLogged(routers.first(), said, "\\(VI_6\\) Entering FAULT STATE.*interface eth0 is down");
+            routers.awaitOwners(Set.of(routers.second()));
+            awaitLogged(routers.first(), logStart, "\\(VI_4\\) Entering FAULT STATE.*interface eth0 is down");
+            awaitLogged(routers.first(), logStart, "\\(VI_6\\) Entering FAULT STATE.*interface eth0 is down");
             Instant restored = Instant.now();
             host.exec("ip", "link", "set", "eth0", "up");
             return restored;
@@ -75,15 +75,15 @@ enum Fault {
         @Override
         Instant inject(RouterPair routers) {
             Rival second = routers.second();
-            int said = printed(second);
+            int logStart = logLength(second);
             routers.first().host().link().cut();
             // The first router still has carrier, so it cannot detect the cut and keeps the VIPs.
-            routers.awaitHolders(routers.both());
+            routers.awaitOwners(routers.both());
             Instant restored = routers.first().host().link().restore();
             if (second.isHoldfast()) {
-                awaitLogged(second, said, "\\(VI_4\\) Entering MASTER STATE.*10\\.77\\.0\\.11 was last heard");
-                awaitLogged(second, said, "\\(VI_4\\) Entering BACKUP STATE.*10\\.77\\.0\\.11 has priority 200");
-                awaitLogged(second, said, "\\(VI_6\\) Entering BACKUP STATE.*fe80::\\S+ has priority 200");
+                awaitLogged(second, logStart, "\\(VI_4\\) Entering MASTER STATE.*10\\.77\\.0\\.11 was last heard");
+                awaitLogged(second, logStart, "\\(VI_4\\) Entering BACKUP STATE.*10\\.77\\.0\\.11 has priority 200");
+                awaitLogged(second, logStart, "\\(VI_6\\) Entering BACKUP STATE.*fe80::\\S+ has priority 200");
             }
             return restored;
         }
@@ -92,15 +92,15 @@ enum Fault {
     ADVERTS_LOST_ON_THE_WAY {
         @Override
         Instant inject(RouterPair routers) {
-            int firstSaid = printed(routers.first());
-            int secondSaid = printed(routers.second());
-            Firewall.drop(routers.second().host(), Firewall.Way.INPUT);
-            routers.awaitHolders(routers.both());
+            int firstLogStart = logLength(routers.first());
+            int secondLogStart = logLength(routers.second());
+            Firewall.drop(routers.second().host(), Firewall.Direction.INPUT);
+            routers.awaitOwners(routers.both());
             if (routers.first().isHoldfast()) {
-                awaitLogged(routers.first(), firstSaid, conflictWith(routers.second()));
+                awaitLogged(routers.first(), firstLogStart, conflictWith(routers.second()));
             }
             if (routers.second().isHoldfast()) {
-                awaitLogged(routers.second(), secondSaid, conflictWith(routers.first()));
+                awaitLogged(routers.second(), secondLogStart, conflictWith(routers.first()));
             }
             Instant restored = Instant.now();
             Firewall.open(routers.second().host());
@@ -108,17 +108,17 @@ enum Fault {
         }
     },
     /** The first router's own firewall blocks its advertisements. */
-    ADVERTS_REFUSED_BY_OWN_FIREWALL {
+    ADVERTS_BLOCKED_BY_OWN_FIREWALL {
         @Override
         Instant inject(RouterPair routers) {
-            int said = printed(routers.first());
-            Firewall.drop(routers.first().host(), Firewall.Way.OUTPUT);
+            int logStart = logLength(routers.first());
+            Firewall.drop(routers.first().host(), Firewall.Direction.OUTPUT);
             // It yields to the router whose advertisements get through.
-            routers.awaitHolders(Set.of(routers.second()));
+            routers.awaitOwners(Set.of(routers.second()));
             for (String instance : RouterPair.INSTANCES) {
                 awaitLogged(
                         routers.first(),
-                        said,
+                        logStart,
                         "\\(%s\\) failed to send an advertisement on eth0: EPERM.*firewall".formatted(instance));
             }
             Instant restored = Instant.now();
@@ -130,81 +130,81 @@ enum Fault {
     DEAF_OWNER {
         @Override
         Instant inject(RouterPair routers) {
-            Instant struck = Instant.now();
-            Firewall.drop(routers.first().host(), Firewall.Way.INPUT);
-            routers.assertStableSince(struck);
+            Instant injectedAt = Instant.now();
+            Firewall.drop(routers.first().host(), Firewall.Direction.INPUT);
+            routers.assertStableSince(injectedAt);
             Firewall.open(routers.first().host());
-            routers.assertUnmovedSince(struck, Duration.ZERO);
-            return struck;
+            routers.assertUnmovedSince(injectedAt, Duration.ZERO);
+            return injectedAt;
         }
     },
-    INTERFACE_MADE_ANEW {
+    INTERFACE_RECREATED {
         @Override
         Instant inject(RouterPair routers) {
-            int said = printed(routers.first());
+            int logStart = logLength(routers.first());
             Host host = routers.first().host();
             host.link().remove();
-            routers.awaitHolders(Set.of(routers.second()));
-            awaitLogged(routers.first(), said, "\\(VI_4\\) .*interface eth0 does not exist");
-            awaitLogged(routers.first(), said, "\\(VI_6\\) .*interface eth0 does not exist");
+            routers.awaitOwners(Set.of(routers.second()));
+            awaitLogged(routers.first(), logStart, "\\(VI_4\\) .*interface eth0 does not exist");
+            awaitLogged(routers.first(), logStart, "\\(VI_6\\) .*interface eth0 does not exist");
             Instant restored = Instant.now();
             host.restoreLink();
             return restored;
         }
     },
-    ADDRESSES_REMOVED_BY_HAND {
+    VIPS_REMOVED_BY_HAND {
         @Override
         Instant inject(RouterPair routers) {
-            int said = printed(routers.first());
-            Instant struck = Instant.now();
+            int logStart = logLength(routers.first());
+            Instant injectedAt = Instant.now();
             Host host = routers.first().host();
             host.exec("ip", "addr", "del", VIP_4 + "/24", "dev", "eth0");
             host.exec("ip", "addr", "del", VIP_6 + "/64", "dev", "eth0");
             awaitLogged(
                     routers.first(),
-                    said,
+                    logStart,
                     "10\\.77\\.0\\.100/24 disappeared from eth0 while MASTER, removed by (ip \\(process \\d+\\)|process \\d+, which has since exited); restored");
-            awaitLogged(routers.first(), said, "fd00:77::100/64 disappeared from eth0 while MASTER; restored");
-            routers.awaitHolders(Set.of(routers.first()));
-            routers.assertUnmovedSince(struck, Duration.ofMillis(250));
-            return struck;
+            awaitLogged(routers.first(), logStart, "fd00:77::100/64 disappeared from eth0 while MASTER; restored");
+            routers.awaitOwners(Set.of(routers.first()));
+            routers.assertUnmovedSince(injectedAt, Duration.ofMillis(250));
+            return injectedAt;
         }
     },
     OWN_ADDRESS_REMOVED_BY_HAND {
         @Override
         Instant inject(RouterPair routers) {
-            int said = printed(routers.first());
+            int logStart = logLength(routers.first());
             Host host = routers.first().host();
             host.exec("ip", "addr", "del", host.address() + "/24", "dev", "eth0");
-            routers.awaitHolders(VIP_4, Set.of(routers.second()));
-            routers.awaitHolders(VIP_6, Set.of(routers.first()));
-            awaitLogged(routers.first(), said, "\\(VI_4\\) Entering FAULT STATE.*no IPv4 address of its own");
+            routers.awaitOwners(VIP_4, Set.of(routers.second()));
+            routers.awaitOwners(VIP_6, Set.of(routers.first()));
+            awaitLogged(routers.first(), logStart, "\\(VI_4\\) Entering FAULT STATE.*no IPv4 address of its own");
             Instant restored = Instant.now();
             host.exec("ip", "addr", "add", host.address() + "/24", "dev", "eth0");
             return restored;
         }
     },
     /** An administrator adds the VIPs to the BACKUP. */
-    ADDRESSES_ADDED_BY_HAND_WHERE_THEY_DO_NOT_BELONG {
+    VIPS_ADDED_TO_BACKUP_BY_HAND {
         @Override
         Instant inject(RouterPair routers) {
-            int said = printed(routers.second());
-            Instant struck = Instant.now();
+            int logStart = logLength(routers.second());
+            Instant injectedAt = Instant.now();
             Host host = routers.second().host();
             host.exec("ip", "addr", "add", VIP_4 + "/24", "dev", "eth0");
             host.exec("ip", "addr", "add", VIP_6 + "/64", "dev", "eth0");
             for (String instance : RouterPair.INSTANCES) {
                 awaitLogged(
                         routers.second(),
-                        said,
+                        logStart,
                         "\\(%s\\) .* was on eth0 although this host is not MASTER; removed".formatted(instance));
             }
-            return struck;
+            return injectedAt;
         }
     },
     CLOCK_SET {
         @Override
-        LaunchOptions surroundings(Host host) {
+        LaunchOptions launchOptions(Host host) {
             return FakeClock.around(host);
         }
 
@@ -215,14 +215,14 @@ enum Fault {
 
         @Override
         Instant inject(RouterPair routers) {
-            Instant struck = Instant.now();
+            Instant injectedAt = Instant.now();
             for (Duration offset : new Duration[] {Duration.ofHours(-1), Duration.ofDays(1), Duration.ZERO}) {
                 FakeClock.set(routers.first().host(), offset);
                 assertThat(Duration.between(Instant.now(), timeOf(routers.first())))
                         .as("the agent uses the fake clock")
                         .isBetween(offset.minusSeconds(20), offset.plusSeconds(5));
-                routers.assertStableSince(struck);
-                routers.assertUnmovedSince(struck, Duration.ZERO);
+                routers.assertStableSince(injectedAt);
+                routers.assertUnmovedSince(injectedAt, Duration.ZERO);
             }
             FakeClock.set(routers.first().host(), Duration.ofHours(-1));
             Instant restored = unplugAndPlug(routers);
@@ -233,20 +233,20 @@ enum Fault {
     },
     DISK_FULL {
         @Override
-        LaunchOptions surroundings(Host host) {
+        LaunchOptions launchOptions(Host host) {
             return TinyDisk.around(host);
         }
 
         @Override
         Instant inject(RouterPair routers) {
             AgentProcess agent = routers.first().agent();
-            int said = printed(routers.first());
+            int logStart = logLength(routers.first());
             TinyDisk.fill(agent);
             Instant restored = unplugAndPlug(routers);
-            awaitLogged(routers.first(), said, "run/state, so it is out of date: No space left on device");
+            awaitLogged(routers.first(), logStart, "run/state, so it is out of date: No space left on device");
             routers.assertStableSince(restored);
             TinyDisk.free(agent);
-            awaitLogged(routers.first(), said, "run/state is writable again");
+            awaitLogged(routers.first(), logStart, "run/state is writable again");
             assertThat(TinyDisk.stateFile(agent)).contains("INSTANCE VI_4 MASTER 200", "INSTANCE VI_6 MASTER 200");
             return restored;
         }
@@ -255,14 +255,14 @@ enum Fault {
         @Override
         Instant inject(RouterPair routers) {
             AgentProcess agent = routers.first().agent();
-            int said = printed(routers.first());
+            int logStart = logLength(routers.first());
             Descriptors.leaveNone(agent);
             try {
                 Instant restored = unplugAndPlug(routers);
-                routers.awaitHolders(Set.of(routers.first()));
-                awaitLogged(routers.first(), said, "run/state, so it is out of date: Too many open files");
+                routers.awaitOwners(Set.of(routers.first()));
+                awaitLogged(routers.first(), logStart, "run/state, so it is out of date: Too many open files");
                 Descriptors.restore(agent);
-                awaitLogged(routers.first(), said, "run/state is writable again");
+                awaitLogged(routers.first(), logStart, "run/state is writable again");
                 return restored;
             } finally {
                 Descriptors.restore(agent);
@@ -273,14 +273,14 @@ enum Fault {
         @Override
         Instant inject(RouterPair routers) {
             AgentProcess agent = routers.first().agent();
-            int said = printed(routers.first());
+            int logStart = logLength(routers.first());
             Descriptors.leave(agent, 20);
             try (IdleClients clients = IdleClients.of(agent, 60)) {
                 Instant restored = unplugAndPlug(routers);
-                routers.awaitHolders(Set.of(routers.first()));
-                awaitLogged(routers.first(), said, "HTTP: closing 0\\.0\\.0\\.0:9651.*too many open files");
+                routers.awaitOwners(Set.of(routers.first()));
+                awaitLogged(routers.first(), logStart, "HTTP: closing 0\\.0\\.0\\.0:9651.*too many open files");
                 Await.until("a client to be cut off", Await.LIMIT, clients::areCutOff);
-                awaitLogged(routers.first(), said, "HTTP: listening on");
+                awaitLogged(routers.first(), logStart, "HTTP: listening on");
                 return restored;
             } finally {
                 Descriptors.restore(agent);
@@ -292,15 +292,15 @@ enum Fault {
         Instant inject(RouterPair routers) {
             AgentProcess agent = routers.first().agent();
             Host host = routers.first().host();
-            int said = printed(routers.first());
+            int logStart = logLength(routers.first());
             host.link().remove();
-            routers.awaitHolders(Set.of(routers.second()));
-            awaitLogged(routers.first(), said, "\\(VI_6\\) Entering FAULT STATE");
+            routers.awaitOwners(Set.of(routers.second()));
+            awaitLogged(routers.first(), logStart, "\\(VI_6\\) Entering FAULT STATE");
             Descriptors.leaveNone(agent);
             try {
                 host.restoreLink();
-                awaitLogged(routers.first(), said, "\\(VI_6\\) .*interface eth0: cannot open a raw socket: EMFILE");
-                routers.assertHeldBy(Set.of(routers.second()), RouterPair.LIFETIME);
+                awaitLogged(routers.first(), logStart, "\\(VI_6\\) .*interface eth0: cannot open a raw socket: EMFILE");
+                routers.assertOwnedBy(Set.of(routers.second()), RouterPair.LIFETIME);
                 // No further link event occurs, so the agent has to retry by itself.
             } finally {
                 Descriptors.restore(agent);
@@ -317,7 +317,7 @@ enum Fault {
     abstract Instant inject(RouterPair routers);
 
     /** Returns the launch options that the first router's agent needs for this fault. */
-    LaunchOptions surroundings(Host host) {
+    LaunchOptions launchOptions(Host host) {
         return LaunchOptions.DEFAULT;
     }
 
@@ -338,19 +338,19 @@ enum Fault {
 
     /** Returns the time on an agent's clock, by triggering a log line and reading its timestamp. */
     private static Instant timeOf(Rival rival) {
-        int said = printed(rival);
+        int logStart = logLength(rival);
         rival.agent().reload(rival.config());
-        awaitLogged(rival, said, "Configuration reloaded");
-        String line = rival.process().linesFrom(said).getFirst().text();
+        awaitLogged(rival, logStart, "Configuration reloaded");
+        String line = rival.process().linesFrom(logStart).getFirst().text();
         return Instant.parse(line.substring(0, line.indexOf(' ')));
     }
 
     private static Instant unplugAndPlug(RouterPair routers) {
-        int said = printed(routers.first());
+        int logStart = logLength(routers.first());
         routers.first().host().link().unplug();
-        routers.awaitHolders(Set.of(routers.second()));
-        awaitLogged(routers.first(), said, "\\(VI_4\\) Entering FAULT STATE.*interface eth0 has no carrier");
-        awaitLogged(routers.first(), said, "\\(VI_6\\) Entering FAULT STATE.*interface eth0 has no carrier");
+        routers.awaitOwners(Set.of(routers.second()));
+        awaitLogged(routers.first(), logStart, "\\(VI_4\\) Entering FAULT STATE.*interface eth0 has no carrier");
+        awaitLogged(routers.first(), logStart, "\\(VI_6\\) Entering FAULT STATE.*interface eth0 has no carrier");
         return routers.first().host().link().plug();
     }
 

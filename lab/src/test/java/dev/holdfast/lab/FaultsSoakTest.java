@@ -41,13 +41,13 @@ class FaultsSoakTest {
 
     @ParameterizedTest(name = "seed {0}: {1} before {2}")
     @MethodSource("rounds")
-    void electsCorrectSoleHolderAfterEachOfManyFaults(long seed, Program first, Program second, Lab lab) {
+    void electsCorrectSoleOwnerAfterEachOfManyFaults(long seed, Program first, Program second, Lab lab) {
         List<Fault> faults = new ArrayList<>(Arrays.stream(Fault.values())
                 .filter(fault -> fault.concerns(first, second) && fault.isPossible())
                 .toList());
         Collections.shuffle(faults, new Random(seed));
         Host a = lab.host("a");
-        RouterPair routers = RouterPair.start(lab, a, first, surroundings(a, faults), second);
+        RouterPair routers = RouterPair.start(lab, a, first, launchOptions(a, faults), second);
         List<Fault> injected = new ArrayList<>();
         for (Fault fault : faults) {
             injected.add(fault);
@@ -60,15 +60,15 @@ class FaultsSoakTest {
                         e);
             }
         }
-        routers.leave();
+        routers.stop();
     }
 
     /** Combines the launch options of all the faults. */
-    private static LaunchOptions surroundings(Host host, List<Fault> faults) {
+    private static LaunchOptions launchOptions(Host host, List<Fault> faults) {
         List<String> wrapper = new ArrayList<>();
         List<String> environment = new ArrayList<>();
         for (Fault fault : faults) {
-            LaunchOptions wanted = fault.surroundings(host);
+            LaunchOptions wanted = fault.launchOptions(host);
             wrapper.addAll(wanted.wrapper());
             environment.addAll(wanted.environment());
         }

@@ -40,18 +40,18 @@ class FaultsTest {
     @ParameterizedTest(name = "{0}: {1}, then {2}")
     @MethodSource("otherPairings")
     @Tag("soak")
-    void electsCorrectSoleHolderWithOtherImplementations(Fault fault, Program first, Program second, Lab lab) {
-        electsCorrectSoleHolder(fault, first, second, lab);
+    void electsCorrectSoleOwnerWithOtherImplementations(Fault fault, Program first, Program second, Lab lab) {
+        electsCorrectSoleOwner(fault, first, second, lab);
     }
 
     @ParameterizedTest(name = "{0}: failover from {1} to {2} and back")
     @MethodSource("faults")
-    void electsCorrectSoleHolder(Fault fault, Program first, Program second, Lab lab) {
+    void electsCorrectSoleOwner(Fault fault, Program first, Program second, Lab lab) {
         assumeTrue(fault.isPossible(), "the package faketime is missing");
         Host a = lab.host("a");
-        RouterPair routers = RouterPair.start(lab, a, first, fault.surroundings(a), second);
+        RouterPair routers = RouterPair.start(lab, a, first, fault.launchOptions(a), second);
         Instant restored = fault.inject(routers);
         routers.assertStableSince(restored);
-        routers.leave();
+        routers.stop();
     }
 }

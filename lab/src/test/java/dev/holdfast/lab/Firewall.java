@@ -9,7 +9,7 @@ final class Firewall {
     private Firewall() {}
 
     /** The direction in which VRRP is dropped. The names are those of the netfilter hooks. */
-    enum Way {
+    enum Direction {
         /** Drops received packets, which the sender cannot detect. */
         INPUT,
         /** Drops the host's own packets, so that sending fails with an error. */
@@ -17,8 +17,8 @@ final class Firewall {
     }
 
     /** Drops protocol 112 from now on, in addition to what was dropped before. */
-    static void drop(Host host, Way way) {
-        String hook = way.name().toLowerCase(Locale.ROOT);
+    static void drop(Host host, Direction direction) {
+        String hook = direction.name().toLowerCase(Locale.ROOT);
         host.exec(
                 "nft",
                 "add table inet %s; add chain inet %s %s { type filter hook %s priority 0 ; }; "

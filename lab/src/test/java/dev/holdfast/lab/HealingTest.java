@@ -60,7 +60,7 @@ class HealingTest {
         List<String> callsOfB = engineB.mutatingCalls();
 
         a.link().cut();
-        Await.until("b to hold the address", LIMIT, () -> b.holds(Router.VIP));
+        Await.until("b to own the VIP", LIMIT, () -> b.holds(Router.VIP));
         agentB.awaitSwarmState("NO_LEADER", LIMIT);
         agentB.awaitRefusal("advertise-address-not-local", LIMIT);
         assertThat(engineB.mutatingCalls()).isEqualTo(callsOfB);
@@ -162,7 +162,7 @@ class HealingTest {
         List<List<String>> calls = engines.stream().map(Dockerd::mutatingCalls).toList();
 
         hosts.get(0).link().cut();
-        Await.until("b to hold the address", LIMIT, () -> hosts.get(1).holds(Router.VIP));
+        Await.until("b to own the VIP", LIMIT, () -> hosts.get(1).holds(Router.VIP));
         Dockerd second = engines.get(1);
         Await.until("b or c to lead", LIMIT, () -> Swarm.leads(second) || Swarm.leads(third));
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);
@@ -182,7 +182,7 @@ class HealingTest {
 
     @Test
     @Tag("soak")
-    void workerAsMasterDelegatesHealToSurvivingManager(Lab lab) {
+    void workerAsMasterDelegatesRecoveryToSurvivingManager(Lab lab) {
         lab.gateway();
         List<Dockerd> engines = engines(lab, lab.host("a"), lab.host("b"), lab.host("w"));
         Dockerd left = engines.get(1);

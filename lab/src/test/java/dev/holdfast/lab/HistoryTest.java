@@ -29,7 +29,7 @@ class HistoryTest {
         Await.untilEqual(line + " on " + agent.host(), SOON, () -> Collections.frequency(lines(agent), line), times);
     }
 
-    private static void awaitSameStory(List<AgentProcess> agents) {
+    private static void awaitSameHistory(List<AgentProcess> agents) {
         Await.untilEqual(
                 "the number of distinct histories",
                 SOON,
@@ -49,7 +49,7 @@ class HistoryTest {
         AgentProcess c = cluster.add(lab.host("c"), "");
         List<AgentProcess> all = List.of(a, b, c);
         all.forEach(agent -> awaitLines(a, "agent-started agent/" + agent.host().name(), 1));
-        awaitSameStory(all);
+        awaitSameHistory(all);
 
         // The MASTER dies, and learns later what it has missed.
         a.host().link().cut();
@@ -59,7 +59,7 @@ class HistoryTest {
         a.host().link().restore();
         a.restart();
         awaitLines(a, "host-back host-unreachable/a", 1);
-        awaitSameStory(all);
+        awaitSameHistory(all);
         assertThat(a.command("history"))
                 .containsSubsequence(
                         "a is down",
@@ -75,14 +75,14 @@ class HistoryTest {
         assertThat(b.command("history"))
                 .contains("c claimed " + AgentCluster.VIP + " while it was isolated")
                 .doesNotContain("b is down");
-        awaitSameStory(all);
+        awaitSameHistory(all);
 
         List<String> before = lines(a);
         all.forEach(agent -> agent.process().kill());
         c.host().exec("rm", "state/history.jsonl");
         all.forEach(AgentProcess::restart);
         awaitLines(c, "agent-started agent/c", 2);
-        awaitSameStory(all);
+        awaitSameHistory(all);
         assertThat(lines(c)).startsWith(before.toArray(String[]::new));
         assertThat(c.json("history", "--json").path("events").size()).isGreaterThan(before.size());
     }

@@ -39,7 +39,7 @@ class HostFaultsTest {
     }
 
     @Test
-    void movesAddressOnUnplugAndBackOnReplug(Lab lab) {
+    void movesVipOnUnplugAndBackOnReplug(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         AgentProcess agentA = AgentProcess.start(a, Router.of(Mode.V3_FAST, 200).holdfast(a));

@@ -101,14 +101,14 @@ class ImageTest {
     @Test
     void sbomListsShippedJarsAndOmitsBuildMachine() throws IOException {
         String text = Files.readString(IMAGE.resolve("sbom.cdx.json"));
-        JsonNode bill = new ObjectMapper().readTree(text);
+        JsonNode sbom = new ObjectMapper().readTree(text);
         Set<String> listed = new TreeSet<>(Set.of("holdfast"));
-        bill.path("components")
+        sbom.path("components")
                 .forEach(component -> listed.add(component.path("name").asText()));
         // Only its native library is shipped.
         listed.remove("netty-transport-native-epoll");
 
-        assertThat(bill.path("bomFormat").asText()).isEqualTo("CycloneDX");
+        assertThat(sbom.path("bomFormat").asText()).isEqualTo("CycloneDX");
         assertThat(listed).isEqualTo(jars());
         assertThat(text).doesNotContain(ROOT.toString());
     }
@@ -169,7 +169,7 @@ class ImageTest {
     /** Logback's XML configuration needs JDK modules that nothing else uses. */
     @Test
     @Tag("e2e")
-    void honoursUsersLogbackXml() throws IOException {
+    void honorsUsersLogbackXml() throws IOException {
         try (Lab lab = Lab.create("image")) {
             Host host = lab.host("node");
             Path log = host.directory().resolve("mine.log");
@@ -197,7 +197,7 @@ class ImageTest {
 
     @Test
     @Tag("e2e")
-    void loadsMostClassesFromStartCache() throws IOException {
+    void loadsMostClassesFromAotCache() throws IOException {
         try (Lab lab = Lab.create("image")) {
             Host host = lab.host("node");
             Path loaded = host.directory().resolve("loaded");
@@ -227,7 +227,7 @@ class ImageTest {
 
     @Test
     @Tag("e2e") // The full training needs namespaces.
-    void startCacheHasTheClassesThatReadASwarm() throws IOException {
+    void aotCacheHasTheClassesThatReadASwarm() throws IOException {
         ProcessBuilder java = new ProcessBuilder(AgentProcess.executable().toString());
         java.environment().put("HOLDFAST_JAVA_OPTS", "-XX:+PrintSharedArchiveAndExit");
         try (BufferedReader classes = java.start().inputReader()) {
@@ -255,19 +255,19 @@ class ImageTest {
 
     /** Checks systemd's exposure score for the unit, on which 10 means no hardening at all. */
     @Test
-    void hardenedUnitHasLowExposure(@TempDir Path folder) throws IOException {
+    void hardenedUnitHasLowExposure(@TempDir Path directory) throws IOException {
         // The limit is 3.3. The agent needs real-time scheduling, JIT compilation, packet sockets, cgroups, and read
         // access to Docker data under /home. Its scripts must see other users' processes.
         assumeTrue(
                 Command.run("sh", "-c", "command -v systemd-analyze").ok(),
                 "there is no systemd-analyze on this machine");
         Path unit = Files.writeString(
-                folder.resolve("holdfast.service"),
+                directory.resolve("holdfast.service"),
                 Files.readString(ROOT.resolve("deploy/holdfast.service"))
                         + Files.readString(ROOT.resolve("deploy/hardening.conf")));
-        Command.Output judged = Command.run(
+        Command.Output analysis = Command.run(
                 "systemd-analyze", "security", "--offline=true", "--no-pager", "--threshold=33", unit.toString());
 
-        assertThat(judged.ok()).as(judged.out() + judged.err()).isTrue();
+        assertThat(analysis.ok()).as(analysis.out() + analysis.err()).isTrue();
     }
 }

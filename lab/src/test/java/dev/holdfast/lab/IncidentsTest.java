@@ -109,7 +109,7 @@ class IncidentsTest {
     }
 
     @Test
-    void reportsHealInOrder(Lab lab) {
+    void reportsRecoveryInOrder(Lab lab) {
         SwarmCluster cluster = startSwarm(lab);
         List<Dockerd> lost = cluster.managers().subList(0, 2);
         Dockerd survivor = cluster.managers().getLast();
@@ -166,7 +166,7 @@ class IncidentsTest {
     }
 
     @Test
-    void twoDeadDnsContainersAreUrgent(Lab lab) {
+    void twoDeadDnsContainersRaiseCriticalAlert(Lab lab) {
         AlertReceiver.start(lab.gateway(), lab, messages::add);
         List<Dockerd> engines = List.of(Dockerd.start(lab.host("a"), lab), Dockerd.start(lab.host("b"), lab));
         engines.forEach(engine -> agents.add(joined.add(engine, AlertReceiver.CONFIG)));
@@ -212,7 +212,7 @@ class IncidentsTest {
         try (ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor()) {
             var _ = timer.scheduleAtFixedRate(
                     () -> senders.get(sent.getAndIncrement() % senders.size()).run(), 0, 250, TimeUnit.MILLISECONDS);
-            Await.until("four minutes of adverts", LIMIT, () -> sent.get() >= 4 * 240);
+            Await.until("four minutes of advertisements", LIMIT, () -> sent.get() >= 4 * 240);
         }
 
         assertThat(messages).hasSize(1);

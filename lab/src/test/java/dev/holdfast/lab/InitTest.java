@@ -73,13 +73,13 @@ class InitTest {
     }
 
     @Test
-    void findsHolderOfAddressOutsideSubnet(Lab lab) {
+    void findsOwnerOfVipOutsideSubnet(Lab lab) {
         lab.host("a").exec("ip", "addr", "add", "10.78.0.10/32", "dev", "eth0");
         assertRefused(init(lab.host("b"), "10.78.0.10/32", "--interface", "eth0"), "address-taken");
     }
 
     @Test
-    void cannotDetermineHolderWithoutLink(Lab lab) {
+    void cannotDetermineOwnerWithoutLink(Lab lab) {
         Host a = lab.host("a");
         a.link().unplug();
         Await.until(

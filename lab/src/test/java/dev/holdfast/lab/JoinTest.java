@@ -87,7 +87,7 @@ class JoinTest {
         for (int i = 0; i < agents.length; i++) {
             AgentProcess agent = agents[i];
             double enough = before[i] + 4;
-            Await.until("adverts on " + agent.host(), LIMIT, () -> agent.metric(received) >= enough);
+            Await.until("advertisements on " + agent.host(), LIMIT, () -> agent.metric(received) >= enough);
             assertThat(agent.log()).doesNotContain("Entering MASTER");
         }
     }
@@ -96,7 +96,7 @@ class JoinTest {
         Host stranger = lab.host("x");
         AgentProcess rival = AgentProcess.start(stranger, Router.of(mode, 255).holdfast(stranger, "", ""));
         Await.until(
-                "the stranger's adverts",
+                "the stranger's advertisements",
                 LIMIT,
                 () -> master.metric("holdfast_vrrp_rejected_total", "reason", "hmac_missing") >= 3);
         assertThat(master.log().substring(master.log().indexOf("Entering MASTER")))
@@ -217,7 +217,7 @@ class JoinTest {
 
     @Test
     @Tag("soak")
-    void newTokenRemovesPlantedMembersAndMovesNoAddress(Lab lab) {
+    void newTokenRemovesPlantedMembersAndMovesNoVip(Lab lab) {
         Host first = lab.host("a");
         AgentProcess a = init(first, "--node a --peers " + first.address(), lab);
         String old = a.command("token");
@@ -356,7 +356,7 @@ class JoinTest {
                         .strip())
                 .isEqualTo(
                         "warning: the state directory is not writable, so this change will be lost when Holdfast restarts");
-        Await.until("the address to go", LIMIT, () -> !host.holds(Router.VIP));
+        Await.until("the VIP to be removed", LIMIT, () -> !host.holds(Router.VIP));
 
         assertThat(agent.tryCommand("maintenance", "off").orThrow().err()).isEmpty();
         lab.awaitSoleOwner(host, Router.VIP, LIMIT);
@@ -401,7 +401,7 @@ class JoinTest {
         // A forgotten host that comes back must become a member again.
         a.restart();
         awaitCluster(a, b, c);
-        Await.until("one holder", LIMIT, () -> lab.ownersOf(Router.VIP).size() == 1);
+        Await.until("one owner", LIMIT, () -> lab.ownersOf(Router.VIP).size() == 1);
 
         // The priorities in the first host's configuration still list both "c" and "never".
         c.terminate();
@@ -475,7 +475,7 @@ class JoinTest {
         a.command("sign", "--yes");
         for (AgentProcess agent : List.of(a, b, c)) {
             Await.until(
-                    "signed adverts", LIMIT, () -> !agent.status().toString().contains("advertisements-unsigned"));
+                    "signed advertisements", LIMIT, () -> !agent.status().toString().contains("advertisements-unsigned"));
         }
         assertAlwaysBackup(b, c);
         assertThat(a.log()).containsOnlyOnce("Entering MASTER");
@@ -499,7 +499,7 @@ class JoinTest {
                 "the join", LIMIT, () -> join(second, first.address(), token).exit() == 0);
         awaitCluster(a, b);
         a.command("sign", "--yes");
-        Await.until("signed adverts", LIMIT, () -> !b.status().toString().contains("advertisements-unsigned"));
+        Await.until("signed advertisements", LIMIT, () -> !b.status().toString().contains("advertisements-unsigned"));
 
         a.terminate();
         lab.awaitSoleOwner(second, Router.VIP, LIMIT);

@@ -33,8 +33,8 @@ final class LabExtension implements ParameterResolver, AfterEachCallback {
         }
         try (lab) {
             if (context.getExecutionException().isPresent()) {
-                Path folder = Files.createDirectories(Path.of("target", "lab-dumps"));
-                Path file = folder.resolve(context.getRequiredTestClass().getSimpleName() + "."
+                Path directory = Files.createDirectories(Path.of("target", "lab-dumps"));
+                Path file = directory.resolve(context.getRequiredTestClass().getSimpleName() + "."
                         + context.getRequiredTestMethod().getName() + "." + lab.id() + ".txt");
                 Files.writeString(file, context.getDisplayName() + "\n" + lab.dump());
                 System.err.println("State of all hosts when \"" + context.getDisplayName() + "\" failed: "

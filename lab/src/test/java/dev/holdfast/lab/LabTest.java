@@ -35,7 +35,7 @@ class LabTest {
     }
 
     @Test
-    void measuresTakeOverAndGiveBack(Lab lab) {
+    void measuresFailoverAndFailback(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host client = lab.host("client");
@@ -90,7 +90,7 @@ class LabTest {
                         .findFirst()
                         .orElse(null));
         assertThat(overlap)
-                .as("b holds the address until it hears a")
+                .as("b owns the VIP until it hears a")
                 .isGreaterThanOrEqualTo(Duration.between(restored, heard));
         assertThat(sniffer.arps())
                 .anySatisfy(

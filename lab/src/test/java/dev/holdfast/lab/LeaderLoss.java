@@ -11,7 +11,7 @@ enum LeaderLoss implements SwarmTrial.Scenario {
     /** The leader's link drops all traffic without losing carrier. */
     CUT("leader's host silently cut") {
         @Override
-        void strike(SwarmTrial trial, Dockerd leader) {
+        void fail(SwarmTrial trial, Dockerd leader) {
             leader.host().link().cut();
         }
 
@@ -23,7 +23,7 @@ enum LeaderLoss implements SwarmTrial.Scenario {
     /** Docker dies, while the host and its agent keep running. */
     KILLED("leader's engine killed") {
         @Override
-        void strike(SwarmTrial trial, Dockerd leader) {
+        void fail(SwarmTrial trial, Dockerd leader) {
             leader.kill();
         }
 
@@ -35,7 +35,7 @@ enum LeaderLoss implements SwarmTrial.Scenario {
     /** Docker dies, and is back within seconds. */
     RESTARTED("leader's engine restarted") {
         @Override
-        void strike(SwarmTrial trial, Dockerd leader) {
+        void fail(SwarmTrial trial, Dockerd leader) {
             leader.restart(trial.lab());
         }
 
@@ -45,7 +45,7 @@ enum LeaderLoss implements SwarmTrial.Scenario {
     /** Docker and the agent are frozen with their connections open, as on a suspended virtual machine. */
     PAUSED("leader's host paused for 60 s") {
         @Override
-        void strike(SwarmTrial trial, Dockerd leader) {
+        void fail(SwarmTrial trial, Dockerd leader) {
             trial.agent(leader).process().signalAll("STOP");
             leader.pause();
         }
@@ -57,7 +57,7 @@ enum LeaderLoss implements SwarmTrial.Scenario {
         }
 
         @Override
-        Duration lasts() {
+        Duration minimumDuration() {
             return Duration.ofSeconds(60);
         }
     };
@@ -68,17 +68,17 @@ enum LeaderLoss implements SwarmTrial.Scenario {
         this.text = text;
     }
 
-    abstract void strike(SwarmTrial trial, Dockerd leader);
+    abstract void fail(SwarmTrial trial, Dockerd leader);
 
     abstract void undo(SwarmTrial trial, Dockerd leader);
 
     /** Returns the minimum duration of the fault. */
-    Duration lasts() {
+    Duration minimumDuration() {
         return Duration.ZERO;
     }
 
     @Override
-    public void tell(SwarmTrial trial) {
+    public void run(SwarmTrial trial) {
         inject(trial);
         trial.assertForces(0);
     }
@@ -86,14 +86,14 @@ enum LeaderLoss implements SwarmTrial.Scenario {
     /** Injects the fault once, waits for a new leader, repairs the fault, and waits for all managers to return. */
     void inject(SwarmTrial trial) {
         Dockerd leader = trial.cluster().awaitAllManagers(Await.LIMIT);
-        List<Dockerd> others = trial.managersBut(List.of(leader));
-        Instant struck = Instant.now();
-        strike(trial, leader);
+        List<Dockerd> others = trial.managersExcept(List.of(leader));
+        Instant injectedAt = Instant.now();
+        fail(trial, leader);
         SwarmCluster.awaitLeader(this == RESTARTED ? trial.managers() : others, Await.LIMIT);
-        trial.took("leader", struck);
-        makeMeanwhile(this == RESTARTED ? trial.managers() : others, "made-meanwhile-" + struck.toEpochMilli());
+        trial.took("leader", injectedAt);
+        createServiceDuringFault(this == RESTARTED ? trial.managers() : others, "made-meanwhile-" + injectedAt.toEpochMilli());
         trial.waitOutHold();
-        Duration left = lasts().minus(Duration.between(struck, Instant.now()));
+        Duration left = minimumDuration().minus(Duration.between(injectedAt, Instant.now()));
         if (left.isPositive()) {
             SwarmTrial.pass(left);
         }
@@ -106,7 +106,7 @@ enum LeaderLoss implements SwarmTrial.Scenario {
      * Creates a service with retries, because a newly elected leader may lose its leadership before it stores the
      * service.
      */
-    private static void makeMeanwhile(List<Dockerd> managers, String name) {
+    private static void createServiceDuringFault(List<Dockerd> managers, String name) {
         Await.until("a leader to accept " + name, Await.LIMIT, () -> {
             Dockerd leader = SwarmCluster.awaitLeader(managers, Await.LIMIT);
             try {

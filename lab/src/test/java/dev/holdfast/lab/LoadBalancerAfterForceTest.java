@@ -29,7 +29,7 @@ class LoadBalancerAfterForceTest {
 
             startReloadedProxy(survivor);
             loseTheOtherManager(trial);
-            trial.agent(survivor).process().awaitLine("quorum recovered", SwarmTrial.REUNION);
+            trial.agent(survivor).process().awaitLine("quorum recovered", SwarmTrial.REJOIN);
             Await.untilEqual(
                     "the proxy",
                     SwarmTrial.SOON,
@@ -67,12 +67,12 @@ class LoadBalancerAfterForceTest {
                     AgentProcess agent = trial.agent(survivor);
                     trial.configure(survivor, "heal.restart-docker = []");
                     loseTheOtherManager(trial);
-                    agent.process().awaitLine("hanging since a forced recovery", SwarmTrial.REUNION);
+                    agent.process().awaitLine("hanging since a forced recovery", SwarmTrial.REJOIN);
                     replaceTask(survivor);
                     assertThat(reachesWorker(survivor)).isFalse();
 
                     trial.configure(survivor, "");
-                    agent.process().awaitLine("succeeded", SwarmTrial.REUNION);
+                    agent.process().awaitLine("succeeded", SwarmTrial.REJOIN);
 
                     awaitWorkerReached(trial, survivor);
                 });
@@ -87,11 +87,11 @@ class LoadBalancerAfterForceTest {
                 Setup.of(3).withWorkers(1),
                 trial -> {
                     Dockerd survivor = trial.manager(3);
-                    List<Dockerd> lost = trial.managersBut(List.of(survivor));
+                    List<Dockerd> lost = trial.managersExcept(List.of(survivor));
                     publishPage(trial);
 
                     lost.forEach(engine -> engine.host().link().cut());
-                    trial.agent(survivor).process().awaitLine("Holdfast is restarting Docker", SwarmTrial.REUNION);
+                    trial.agent(survivor).process().awaitLine("Holdfast is restarting Docker", SwarmTrial.REJOIN);
                     Instant back = Instant.now();
                     lost.forEach(engine -> engine.host().link().restore());
                     trial.assertRecovered(back);
@@ -110,7 +110,7 @@ class LoadBalancerAfterForceTest {
     @Tag("soak")
     void agentKilledDuringRestartRepeatsNeitherForceNorRestart(Lab lab) throws Exception {
         SwarmTrial.run(
-                "agent killed while the healed engine restarts",
+                "agent killed while Docker restarts after a recovery",
                 lab,
                 Setup.of(2).withWorkers(1),
                 trial -> {
@@ -118,8 +118,8 @@ class LoadBalancerAfterForceTest {
                     AgentProcess agent = trial.agent(survivor);
 
                     loseTheOtherManager(trial);
-                    agent.process().awaitLine("Holdfast is restarting Docker", SwarmTrial.REUNION);
-                    Await.until("the engine to stop", SwarmTrial.SOON, () -> !survivor.dockerSucceeds("version"));
+                    agent.process().awaitLine("Holdfast is restarting Docker", SwarmTrial.REJOIN);
+                    Await.until("Docker to stop", SwarmTrial.SOON, () -> !survivor.dockerSucceeds("version"));
                     agent.close();
                     agent.restart();
                     awaitWorkerReached(trial, survivor);
@@ -141,7 +141,7 @@ class LoadBalancerAfterForceTest {
             Dockerd survivor = trial.manager(1);
             trial.configure(survivor, "heal.restart-docker = [\"/bin/false\"]");
             loseTheOtherManager(trial);
-            trial.agent(survivor).process().awaitLine("hanging since a forced recovery", SwarmTrial.REUNION);
+            trial.agent(survivor).process().awaitLine("hanging since a forced recovery", SwarmTrial.REJOIN);
             assertThat(trial.agent(survivor).log()).contains("error occurred while Holdfast was restarting Docker");
             trial.assertForces(1);
             trial.assertKept(survivor);
@@ -165,11 +165,11 @@ class LoadBalancerAfterForceTest {
 
                     trial.agent(trial.manager(2)).close();
                     trial.manager(2).kill();
-                    agent.process().awaitLine("Holdfast is forcing a new cluster", SwarmTrial.REUNION);
+                    agent.process().awaitLine("Holdfast is forcing a new cluster", SwarmTrial.REJOIN);
 
                     String slowDown = "for i in $(seq 20); do kill -STOP $0; sleep 0.6; kill -CONT $0; sleep 0.1; done";
                     survivor.host().exec("sh", "-c", slowDown, String.valueOf(survivor.pid()));
-                    agent.process().awaitLine("quorum recovered", SwarmTrial.REUNION);
+                    agent.process().awaitLine("quorum recovered", SwarmTrial.REJOIN);
 
                     Await.until("gossip", SwarmTrial.SOON, () -> RepairsTest.gossipPeers(survivor) > 0);
                     trial.assertForces(1);

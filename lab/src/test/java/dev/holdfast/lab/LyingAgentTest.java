@@ -105,7 +105,7 @@ class LyingAgentTest {
         dialOnly(survivor, worker);
         lost.forEach(engine -> engine.host().link().restore());
         reload(cluster, lost, agents, honest);
-        cluster.awaitAllManagers(SwarmTrial.REUNION);
+        cluster.awaitAllManagers(SwarmTrial.REJOIN);
         assertThat(cluster.forceCalls()).isOne();
         assertThat(task(worker)).as("the same task as at first").isEqualTo(task);
     }

@@ -45,8 +45,8 @@ enum ManagerFault implements SwarmTrial.Scenario {
         @Override
         void breakNode(SwarmTrial trial, Dockerd engine) throws IOException {
             engine.kill();
-            Path folder = engine.data().resolve("swarm/raft/wal-v3-encrypted");
-            try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.wal")) {
+            Path directory = engine.data().resolve("swarm/raft/wal-v3-encrypted");
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.wal")) {
                 for (Path file : files) {
                     try (FileChannel log = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
                         damage(log.map(FileChannel.MapMode.READ_WRITE, 0, log.size())
@@ -71,7 +71,7 @@ enum ManagerFault implements SwarmTrial.Scenario {
      * Allows five minutes in which the node may recover by itself, half a minute for Raft to remove its old entry, and
      * the time to join again.
      */
-    private static final Duration CURED = Duration.ofMinutes(10);
+    private static final Duration REPAIR_LIMIT = Duration.ofMinutes(10);
 
     final String text;
 
@@ -87,14 +87,14 @@ enum ManagerFault implements SwarmTrial.Scenario {
     }
 
     @Override
-    public void tell(SwarmTrial trial) throws Exception {
+    public void run(SwarmTrial trial) throws Exception {
         Dockerd engine = trial.manager(3);
         breakNode(trial, engine);
         engine.restart(trial.lab());
         trial.agent(engine).awaitSwarmState(state(), SwarmTrial.RAFT);
-        Instant sick = Instant.now();
-        trial.cluster().awaitAllManagers(CURED);
-        trial.took("repaired", sick);
+        Instant brokenAt = Instant.now();
+        trial.cluster().awaitAllManagers(REPAIR_LIMIT);
+        trial.took("repaired", brokenAt);
         trial.assertForces(0);
         trial.assertKept(engine);
     }

@@ -46,7 +46,7 @@ class MonitoringTest {
     }
 
     @Test
-    void everyFindingRaisesAlertOfItsSeverity(@TempDir Path folder) throws IOException {
+    void everyFindingRaisesAlertOfItsSeverity(@TempDir Path directory) throws IOException {
         String tests = Stream.of(FindingCode.values())
                 .filter(code -> code.scope() != FindingCode.Scope.DOCTOR)
                 .map(code -> """
@@ -64,7 +64,7 @@ class MonitoringTest {
                                     case NOTE -> "";
                                 }))
                 .collect(Collectors.joining());
-        Path file = Files.writeString(folder.resolve("errors.yml"), "rule_files: [" + RULES + "]\ntests:\n" + tests);
+        Path file = Files.writeString(directory.resolve("errors.yml"), "rule_files: [" + RULES + "]\ntests:\n" + tests);
         assertThat(promtool("test", "rules", file.toString())).contains("SUCCESS");
     }
 
@@ -85,7 +85,7 @@ class MonitoringTest {
      * Shortens the rules' durations and ranges, so that alerts fire within seconds, and the test's own failovers do not
      * count as flapping.
      */
-    private static String impatient(String rules) {
+    private static String withShortDurations(String rules) {
         return rules.replaceAll("for: \\S+", "for: 2s").replaceAll("\\[(2|10)m]", "[5s]");
     }
 
@@ -116,7 +116,7 @@ class MonitoringTest {
         AgentProcess agentA = AgentProcess.start(a, config(a, 200, healthyA));
         AgentProcess agentB = AgentProcess.start(b, config(b, 100, healthyB));
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        Prometheus prometheus = Prometheus.start(monitor, impatient(Files.readString(RULES)), List.of(a, b));
+        Prometheus prometheus = Prometheus.start(monitor, withShortDurations(Files.readString(RULES)), List.of(a, b));
 
         Await.untilEqual(
                 "the agents that were scraped",
@@ -141,7 +141,7 @@ class MonitoringTest {
         prometheus.awaitOnly(LIMIT);
 
         // Block advertisements, so that both hosts become MASTER.
-        Firewall.drop(b, Firewall.Way.INPUT);
+        Firewall.drop(b, Firewall.Direction.INPUT);
         prometheus.awaitFiring(LIMIT, "HoldfastTwoMasters");
         Firewall.open(b);
         agentB.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);

@@ -11,9 +11,9 @@ enum NetworkFault implements SwarmTrial.Scenario {
     /** All packets from m1 are dropped. It stays MASTER, while another host becomes MASTER too. */
     MUTE("leader's host is not heard") {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd leader = trial.manager(1);
-            List<Dockerd> others = trial.managersBut(List.of(leader));
+            List<Dockerd> others = trial.managersExcept(List.of(leader));
             Instant since = Instant.now();
             trial.cluster().network().dropOutgoing(leader.host());
             boolean quorumLeft = others.size() > trial.managers().size() / 2;
@@ -21,7 +21,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                 SwarmCluster.awaitLeader(others, Await.LIMIT);
                 trial.took("leader", since);
             } else {
-                QuorumLoss.awaitHealed(trial, others.getFirst(), since);
+                QuorumLoss.awaitRecovery(trial, others.getFirst(), since);
             }
             trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
             trial.waitOutHold();
@@ -36,9 +36,9 @@ enum NetworkFault implements SwarmTrial.Scenario {
      */
     DEAF("leader's host hears nothing") {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd leader = trial.manager(1);
-            List<Dockerd> others = trial.managersBut(List.of(leader));
+            List<Dockerd> others = trial.managersExcept(List.of(leader));
             Instant since = Instant.now();
             trial.cluster().network().dropIncoming(leader.host());
             if (others.size() > trial.managers().size() / 2) {
@@ -55,13 +55,13 @@ enum NetworkFault implements SwarmTrial.Scenario {
     /** A bridge or VPN on m1 captures the routes to the other managers, but not the route to the gateway. */
     DIVERTED("leader's host routes the others into a bridge") {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd leader = trial.manager(1);
             Host host = leader.host();
             host.exec("ip", "link", "add", "overlap", "up", "type", "bridge");
             // The bridge's subnet contains the other managers' addresses, so ARP requests may go there too.
             host.exec("ip", "address", "add", "10.77.9.1/20", "dev", "overlap");
-            for (Dockerd other : trial.managersBut(List.of(leader))) {
+            for (Dockerd other : trial.managersExcept(List.of(leader))) {
                 host.exec("ip", "route", "add", other.host().address(), "dev", "overlap");
             }
             trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
@@ -77,7 +77,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
      */
     WRONG_PREFIX("leader's host takes the others for remote") {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd leader = trial.manager(1);
             Host host = leader.host();
             String gateway = trial.cluster().gateway().address();
@@ -100,20 +100,20 @@ enum NetworkFault implements SwarmTrial.Scenario {
         }
 
         private static void setPrefix(Host host, int from, int to, String gateway) {
-            String card = host.interfaceName();
-            host.exec("ip", "address", "add", host.address() + "/" + to, "dev", card);
-            host.exec("ip", "address", "delete", host.address() + "/" + from, "dev", card);
-            host.exec("ip", "route", "replace", "default", "via", gateway, "dev", card, "onlink");
+            String device = host.interfaceName();
+            host.exec("ip", "address", "add", host.address() + "/" + to, "dev", device);
+            host.exec("ip", "address", "delete", host.address() + "/" + from, "dev", device);
+            host.exec("ip", "route", "replace", "default", "via", gateway, "dev", device, "onlink");
         }
     },
     /** m1 has wrong MAC addresses for the others. They answer its ARP requests, but the gateway answers first. */
     PROXY_ARP("leader's host has wrong ARP entries, and the gateway has proxy ARP") {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd leader = trial.manager(1);
             Host host = leader.host();
             Host gateway = trial.cluster().gateway();
-            List<Host> others = SwarmCluster.hosts(trial.managersBut(List.of(leader)));
+            List<Host> others = SwarmCluster.hosts(trial.managersExcept(List.of(leader)));
             String asker = "{ %s, %s }".formatted(host.address(), Router.VIP);
             for (Host other : others) {
                 host.exec("ip", "neigh", "replace", other.address(), "lladdr", "02:00:00:00:00:99", "dev", "eth0");
@@ -151,7 +151,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
         private static final Duration EACH = Duration.ofSeconds(5);
 
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Link cable = trial.manager(1).host().link();
             Instant end = Instant.now().plus(LASTS);
             while (Instant.now().isBefore(end)) {

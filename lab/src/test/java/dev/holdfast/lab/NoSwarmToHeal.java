@@ -18,7 +18,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
     /** Docker restarts in an autolocked Swarm, and nobody has entered the unlock key. */
     LOCKED("autolock: a locked manager without a key", 1) {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd engine = trial.manager(1);
             Path tokens = engine.host().directory().resolve("state/join-tokens");
             Await.until("the saved join tokens", Await.LIMIT, () -> Files.exists(tokens));
@@ -28,7 +28,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             Path key = engine.data().resolve("swarm/certificates/swarm-node.key");
             Await.until("the node's key to be encrypted", Await.LIMIT, () -> isEncrypted(key));
             engine.restart(trial.lab());
-            leavesAlone(trial, engine, "LOCKED", "swarm-locked");
+            assertLeftAlone(trial, engine, "LOCKED", "swarm-locked");
             assertThat(trial.agent(engine).status().path("problems").toString()).contains("docker swarm unlock");
             trial.remark("locked by the trial, so nobody can tell what is kept");
         }
@@ -36,7 +36,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
     /** An autolocked Swarm loses its quorum. Forcing a new cluster would fail, and take the node out of the Swarm. */
     AUTOLOCKED("autolock: quorum lost", 2) {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             trial.manager(1).docker("swarm", "update", "--autolock");
             for (Dockerd engine : trial.managers()) {
                 Await.until(
@@ -47,7 +47,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             Dockerd lost = trial.manager(1);
             Dockerd survivor = trial.manager(2);
             lost.host().link().cut();
-            leavesAlone(trial, survivor, "NO_LEADER", "autolock");
+            assertLeftAlone(trial, survivor, "NO_LEADER", "autolock");
             // Delete the saved state, as if the agent had only just been installed.
             trial.agent(survivor).terminate();
             survivor.host()
@@ -58,7 +58,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
                                     .resolve("state/memory.json")
                                     .toString());
             trial.agent(survivor).restart();
-            leavesAlone(trial, survivor, "NO_LEADER", "autolock");
+            assertLeftAlone(trial, survivor, "NO_LEADER", "autolock");
             Instant reconnected = Instant.now();
             lost.host().link().restore();
             trial.assertRecovered(reconnected);
@@ -70,11 +70,11 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
      */
     NODE_ID_LOST("node id lost after somebody else's wrong force", 1) {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd engine = trial.manager(1);
             assertThat(engine.dockerSucceeds("swarm", "init", "--force-new-cluster", "--advertise-addr", "10.77.0.99"))
                     .isFalse();
-            leavesAlone(trial, engine, "BROKEN", "docker-stuck");
+            assertLeftAlone(trial, engine, "BROKEN", "docker-stuck");
             engine.restart(trial.lab());
             SwarmCluster.awaitLeader(List.of(engine), Await.LIMIT);
             trial.assertKept(engine);
@@ -87,17 +87,17 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
      */
     BAD_ADDRESS("advertise address of another host: quorum lost", 2) {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd lost = trial.manager(1);
             Dockerd survivor = trial.manager(2);
             trial.configure(survivor, "advertise-address = \"10.77.0.99\"");
             lost.host().link().cut();
-            leavesAlone(trial, survivor, "NO_LEADER", "advertise-address-not-local");
+            assertLeftAlone(trial, survivor, "NO_LEADER", "advertise-address-not-local");
             Instant configured = Instant.now();
             trial.configure(survivor, "");
             SwarmCluster.awaitLeader(List.of(survivor), Await.LIMIT);
             trial.took("recovered with the right address", configured);
-            QuorumLoss.awaitEndOfHeal(trial, survivor, configured, Await.LIMIT);
+            QuorumLoss.awaitEndOfRecovery(trial, survivor, configured, Await.LIMIT);
             Instant reconnected = Instant.now();
             lost.host().link().restore();
             trial.assertRecovered(reconnected);
@@ -107,13 +107,13 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
     /** The certificate has expired, as after months without power, so the node is unusable until it gets a new one. */
     CERTIFICATE_EXPIRED("the node's certificate has expired", 1) {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd engine = trial.manager(1);
             NodeCertificate certificate = NodeCertificate.of(engine);
             engine.kill();
             certificate.expire();
             engine.restart(trial.lab());
-            leavesAlone(trial, engine, "BROKEN", "certificate-expired");
+            assertLeftAlone(trial, engine, "BROKEN", "certificate-expired");
             trial.followAdvice(engine);
             SwarmCluster.awaitLeader(List.of(engine), Await.LIMIT);
             trial.assertKept(engine);
@@ -126,7 +126,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
      */
     ADDRESS_CHANGED("the host has a new address", 1) {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd engine = trial.manager(1);
             Host host = engine.host();
             // Delete first, because deleting the primary address of a subnet also deletes its secondary addresses.
@@ -147,14 +147,14 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
     /** Forcing a new cluster would lose the changes since the backup, which the other manager still has. */
     OLD_BACKUP("a manager is restored from an old backup: quorum lost", 2) {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd lost = trial.manager(1);
             Dockerd restored = trial.manager(2);
-            String folder = restored.data() + "/swarm";
+            String directory = restored.data() + "/swarm";
             restored.stop();
-            Command.run("cp", "-a", folder, folder + ".backup").orThrow();
+            Command.run("cp", "-a", directory, directory + ".backup").orThrow();
             restored.restart(trial.lab());
-            trial.cluster().awaitAllManagers(SwarmTrial.REUNION);
+            trial.cluster().awaitAllManagers(SwarmTrial.REJOIN);
             for (int i = 0; i < 30; i++) {
                 Swarm.createConfig(lost, "later" + i, "made after the backup");
             }
@@ -163,7 +163,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             SwarmTrial.pass(Duration.ofSeconds(75));
             lost.host().link().cut();
             restored.kill();
-            Command.run("sh", "-c", "rm -r $0 && mv $0.backup $0", folder).orThrow();
+            Command.run("sh", "-c", "rm -r $0 && mv $0.backup $0", directory).orThrow();
             restored.restart(trial.lab());
             trial.agent(restored).awaitRefusal("raft-state-from-backup", trial.bootLimit());
             trial.waitOutHold();
@@ -180,7 +180,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
     /** A node left the Swarm, and failed to join again because it used the wrong join token. */
     WRONG_TOKEN("wrong token: a node that could not join", 2) {
         @Override
-        public void tell(SwarmTrial trial) {
+        public void run(SwarmTrial trial) {
             Dockerd engine = trial.manager(2);
             String token = trial.manager(1).docker("swarm", "join-token", "-q", "manager");
             trial.manager(1)
@@ -200,7 +200,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
                             trial.manager(1).host().address() + ":2377"))
                     .isFalse();
             trial.manager(1).host().link().cut();
-            leavesAlone(trial, engine, "INACTIVE", "not-in-swarm");
+            assertLeftAlone(trial, engine, "INACTIVE", "not-in-swarm");
             trial.manager(1).host().link().restore();
             trial.assertKept(trial.manager(1));
         }
@@ -224,7 +224,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
         }
     }
 
-    private static void leavesAlone(SwarmTrial trial, Dockerd engine, String state, String refusal) {
+    private static void assertLeftAlone(SwarmTrial trial, Dockerd engine, String state, String refusal) {
         List<String> calls = engine.mutatingCalls();
         long before = trial.cluster().forceCalls();
         trial.stopTracking(engine);

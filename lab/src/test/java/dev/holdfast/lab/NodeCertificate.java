@@ -13,19 +13,19 @@ import java.time.Duration;
 final class NodeCertificate {
     private static final Duration ROTATED = Duration.ofSeconds(60);
 
-    private final Path folder;
+    private final Path directory;
     private final Path file;
 
-    private NodeCertificate(Path folder, Path file) {
-        this.folder = folder;
+    private NodeCertificate(Path directory, Path file) {
+        this.directory = directory;
         this.file = file;
     }
 
     /** Rotates the Swarm's root CA to the test's own, and waits until the node has a certificate from it. */
     static NodeCertificate of(Dockerd engine) {
-        Path folder = engine.host().directory();
+        Path directory = engine.host().directory();
         Path file = engine.data().resolve("swarm/certificates/swarm-node.crt");
-        shell(folder, """
+        shell(directory, """
                 openssl ecparam -name prime256v1 -genkey -noout -out ca.key &&
                 faketime -f -60d openssl req -x509 -new -key ca.key -subj /CN=swarm-ca -days 3650 -out ca.crt""");
         engine.docker(
@@ -33,9 +33,9 @@ final class NodeCertificate {
                 "ca",
                 "--rotate",
                 "--ca-cert",
-                folder.resolve("ca.crt").toString(),
+                directory.resolve("ca.crt").toString(),
                 "--ca-key",
-                folder.resolve("ca.key").toString());
+                directory.resolve("ca.key").toString());
         Await.until(
                 "a certificate of the new authority",
                 ROTATED,
@@ -43,10 +43,10 @@ final class NodeCertificate {
                                 "openssl",
                                 "verify",
                                 "-CAfile",
-                                folder.resolve("ca.crt").toString(),
+                                directory.resolve("ca.crt").toString(),
                                 file.toString())
                         .ok());
-        return new NodeCertificate(folder, file);
+        return new NodeCertificate(directory, file);
     }
 
     /** Waits until a file in an agent's state directory contains the new CA certificate. */
@@ -54,7 +54,7 @@ final class NodeCertificate {
         Await.until("the new authority in " + stateFile, ROTATED, () -> {
             try {
                 // Look for the first line after the PEM header.
-                String text = Files.readAllLines(folder.resolve("ca.crt")).get(1);
+                String text = Files.readAllLines(directory.resolve("ca.crt")).get(1);
                 return Files.readString(stateFile).contains(text);
             } catch (IOException e) {
                 return false;
@@ -65,19 +65,19 @@ final class NodeCertificate {
     /** Replaces the certificate with one that expired a month ago. Docker must be stopped. */
     void expire() {
         try {
-            Files.copy(file, folder.resolve("good.crt"), StandardCopyOption.REPLACE_EXISTING);
+            Files.copy(file, directory.resolve("good.crt"), StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
             throw new LabException("cannot keep " + file, e);
         }
         // Docker's key file has additional PEM headers that openssl does not understand.
-        shell(folder, """
+        shell(directory, """
                 grep -v -e : -e '^$' %1$s/swarm-node.key > node.key &&
                 openssl x509 -x509toreq -in good.crt -signkey node.key -out node.csr &&
                 faketime -f -30d openssl x509 -req -in node.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 1 -out %1$s/swarm-node.crt
                 """.formatted(file.getParent()));
     }
 
-    private static void shell(Path folder, String script) {
-        Command.run("sh", "-c", "cd " + folder + " && " + script).orThrow();
+    private static void shell(Path directory, String script) {
+        Command.run("sh", "-c", "cd " + directory + " && " + script).orThrow();
     }
 }

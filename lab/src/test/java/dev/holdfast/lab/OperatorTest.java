@@ -57,7 +57,7 @@ class OperatorTest {
         assertThat(needless.out()).contains("has-leader");
 
         a.link().cut();
-        Await.until("b to hold the address", LIMIT, () -> b.holds(Router.VIP));
+        Await.until("b to own the VIP", LIMIT, () -> b.holds(Router.VIP));
         agentB.awaitSwarmState("NO_LEADER", LIMIT);
         Await.until(
                 "b to report that it would force",
@@ -85,7 +85,7 @@ class OperatorTest {
     }
 
     @Test
-    void movesAddressOffDrainedHostAndStillHeals(Lab lab) {
+    void movesVipOffDrainedHostAndStillHeals(Lab lab) {
         lab.gateway();
         Host a = lab.host("a");
         Host b = lab.host("b");

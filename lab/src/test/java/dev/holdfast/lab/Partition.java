@@ -71,13 +71,13 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
     /**
      * Returns whether the witness avoids a split-brain, which means that a side only forces if the other has no leader.
      */
-    boolean isTruthful() {
+    boolean avoidsSplitBrain() {
         return healing().isEmpty()
                 || (healing().size() == 1 && !isQuorum(1 - healing().getFirst()));
     }
 
     @Override
-    public void tell(SwarmTrial trial) {
+    public void run(SwarmTrial trial) {
         List<List<Dockerd>> sides =
                 List.of(trial.managers().subList(0, first), trial.managers().subList(first, managers));
         Instant cut = Instant.now();
@@ -90,19 +90,19 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
             }
         }
         for (int side : healing()) {
-            Dockerd healer = sides.get(side).getFirst();
+            Dockerd recoveringManager = sides.get(side).getFirst();
             if (healing().size() == 1) {
-                QuorumLoss.awaitHealed(trial, healer, cut);
+                QuorumLoss.awaitRecovery(trial, recoveringManager, cut);
             } else {
                 // Both sides recover at about the same time, so the second is done before the test looks at it. A
                 // former leader keeps claiming to lead for a while, so wait for its force call first.
                 Await.until(
-                        healer.host() + " to be forced",
+                        recoveringManager.host() + " to be forced",
                         SwarmTrial.RAFT.multipliedBy(2),
-                        () -> healer.forceCalls() == 1);
-                SwarmCluster.awaitLeader(List.of(healer), SwarmTrial.RAFT);
+                        () -> recoveringManager.forceCalls() == 1);
+                SwarmCluster.awaitLeader(List.of(recoveringManager), SwarmTrial.RAFT);
             }
-            Swarm.createService(healer, "made-meanwhile-on-side-" + (side + 1), 1);
+            Swarm.createService(recoveringManager, "made-meanwhile-on-side-" + (side + 1), 1);
         }
         // Let each side that must not force notice that it has no leader, and then wait for its hold time.
         for (int side : List.of(0, 1)) {
@@ -119,7 +119,7 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
                 .filter(side -> isQuorum(side) || healing().contains(side))
                 .map(side -> "made-meanwhile-on-side-" + (side + 1))
                 .toList();
-        if (isTruthful()) {
+        if (avoidsSplitBrain()) {
             trial.assertRecovered(restored);
             assertThat(trial.services()).as("the services that were created during the partition").containsAll(made);
         } else {

@@ -52,7 +52,7 @@ abstract sealed class Peer {
     abstract String mac();
 
     /** Asserts that the router has not rejected an advertisement or seen a VIP conflict since it started. */
-    abstract void assertNoComplaint();
+    abstract void assertNoErrors();
 
     /** Waits until the router is a BACKUP that has heard from its MASTER. */
     abstract void awaitBackup();
@@ -94,10 +94,10 @@ abstract sealed class Peer {
         }
 
         @Override
-        void assertNoComplaint() {
+        void assertNoErrors() {
             assertThat(agent().metric("holdfast_vrrp_rejected_total")
                             + agent().metric("holdfast_vrrp_unmatched_packets_total"))
-                    .as("adverts that %s rejected: %s", host, agent().status())
+                    .as("advertisements that %s rejected: %s", host, agent().status())
                     .isZero();
             assertThat(agent().metric("holdfast_vrrp_vip_conflicts_total"))
                     .as("conflicts that %s saw: %s", host, agent().log())
@@ -115,7 +115,7 @@ abstract sealed class Peer {
     }
 
     private static final class KeepalivedPeer extends Peer {
-        private static final String VMAC_CARD = "vrrp" + Router.ID;
+        private static final String VMAC_INTERFACE = "vrrp" + Router.ID;
 
         private final boolean vmac;
         private @Nullable Keepalived keepalived;
@@ -137,7 +137,7 @@ abstract sealed class Peer {
 
         private String options() {
             if (vmac) {
-                return "use_vmac " + VMAC_CARD;
+                return "use_vmac " + VMAC_INTERFACE;
             }
             // By default, keepalived leaves the hop limit to the kernel, which uses 64. Receivers require 255, which
             // proves that a packet was not routed.
@@ -155,7 +155,7 @@ abstract sealed class Peer {
             host.link().cut();
             // A killed keepalived leaves its VIP or its virtual MAC interface behind.
             if (vmac) {
-                host.exec("ip", "link", "del", VMAC_CARD);
+                host.exec("ip", "link", "del", VMAC_INTERFACE);
             } else if (host.holds(router.mode().vip())) {
                 host.exec("ip", "addr", "del", router.mode().cidr(), "dev", host.interfaceName());
             }
@@ -167,7 +167,7 @@ abstract sealed class Peer {
         }
 
         @Override
-        void assertNoComplaint() {
+        void assertNoErrors() {
             assertThat(keepalived().process().log())
                     .doesNotContain(
                             "(VI_1) Invalid", "invalid TTL", "wrong version", "expect", "mismatch", "not in range");
@@ -229,7 +229,7 @@ abstract sealed class Peer {
 
         /** Does nothing. If FRR rejected advertisements it would become MASTER, and the tests would see two owners. */
         @Override
-        void assertNoComplaint() {}
+        void assertNoErrors() {}
 
         @Override
         void awaitBackup() {

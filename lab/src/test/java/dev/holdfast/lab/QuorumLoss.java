@@ -41,9 +41,9 @@ enum QuorumLoss implements SwarmTrial.Scenario {
     }
 
     @Override
-    public void tell(SwarmTrial trial) {
+    public void run(SwarmTrial trial) {
         List<Dockerd> lost = trial.managers().subList(0, lost(trial.managers().size()));
-        Dockerd survivor = loseForGood(trial, lost);
+        Dockerd survivor = loseAndRecover(trial, lost);
         trial.assertForces(1);
         Instant back = comeBack(lost, survivor);
         trial.assertRecovered(back);
@@ -52,11 +52,11 @@ enum QuorumLoss implements SwarmTrial.Scenario {
     }
 
     /** Isolates the managers, waits until the first survivor has recovered the Swarm, and returns that survivor. */
-    static Dockerd loseForGood(SwarmTrial trial, List<Dockerd> lost) {
-        Dockerd survivor = trial.managersBut(lost).getFirst();
+    static Dockerd loseAndRecover(SwarmTrial trial, List<Dockerd> lost) {
+        Dockerd survivor = trial.managersExcept(lost).getFirst();
         Instant cut = Instant.now();
         lost.forEach(engine -> engine.host().link().cut());
-        awaitHealed(trial, survivor, cut);
+        awaitRecovery(trial, survivor, cut);
         return survivor;
     }
 
@@ -64,21 +64,21 @@ enum QuorumLoss implements SwarmTrial.Scenario {
      * Waits until the recovery is complete. If the second of two managers returns earlier, the restart of Docker may be
      * left to the operator.
      */
-    static void awaitEndOfHeal(SwarmTrial trial, Dockerd survivor, Instant since, Duration limit) {
+    static void awaitEndOfRecovery(SwarmTrial trial, Dockerd survivor, Instant since, Duration limit) {
         Await.until(
-                "the end of the heal",
+                "the end of the recovery",
                 limit,
                 () -> trial.logged(survivor, since, line -> line.contains("quorum recovered"))
                         .isPresent());
     }
 
     /** Waits until the survivor has recovered the Swarm, and asserts that it did so in time. */
-    static void awaitHealed(SwarmTrial trial, Dockerd survivor, Instant since) {
-        awaitHealed(trial, survivor, since, REACTION);
+    static void awaitRecovery(SwarmTrial trial, Dockerd survivor, Instant since) {
+        awaitRecovery(trial, survivor, since, REACTION);
     }
 
     /** Waits for the recovery, with a custom limit on the time that it may take after the hold time. */
-    static void awaitHealed(SwarmTrial trial, Dockerd survivor, Instant since, Duration reactionLimit) {
+    static void awaitRecovery(SwarmTrial trial, Dockerd survivor, Instant since, Duration reactionLimit) {
         // Start measuring when Docker reports the loss, because it takes up to half a minute to notice that its leader
         // is gone and to attempt an election.
         Await.until(
@@ -93,7 +93,7 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         Duration reaction = trial.took("recovered after that", known);
         // A slow Docker daemon also delays the steps after the force call.
         boolean isSlow = reactionLimit.compareTo(REACTION) > 0;
-        awaitEndOfHeal(trial, survivor, since, isSlow ? reactionLimit.multipliedBy(3) : SwarmTrial.RAFT);
+        awaitEndOfRecovery(trial, survivor, since, isSlow ? reactionLimit.multipliedBy(3) : SwarmTrial.RAFT);
         trial.assertKept(survivor);
         assertThat(reaction)
                 .as("the time from noticing the lost quorum to becoming leader")
@@ -111,7 +111,7 @@ enum QuorumLoss implements SwarmTrial.Scenario {
                 case ONE_BY_ONE ->
                     Await.until(
                             engine.host() + " to be a manager again",
-                            SwarmTrial.REUNION,
+                            SwarmTrial.REJOIN,
                             () -> SwarmCluster.reachableManagers(leader) > before);
                 case FORMER_LEADER_LAST -> SwarmTrial.pass(APART);
                 case AT_ONCE -> {}

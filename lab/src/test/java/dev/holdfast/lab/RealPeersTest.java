@@ -68,24 +68,24 @@ class RealPeersTest {
         Peer master = segment.peers.get(0);
         Peer backup = segment.peers.get(1);
         segment.startAll();
-        segment.holdsAlone(master);
-        segment.staysSo(master);
+        segment.awaitSoleOwner(master);
+        segment.assertStaysSoleOwner(master);
         backup.awaitBackup();
 
-        segment.assertNoComplaint();
+        segment.assertNoErrors();
         master.stop();
-        segment.holdsAlone(backup);
+        segment.awaitSoleOwner(backup);
         master.start();
-        segment.holdsAlone(master);
+        segment.awaitSoleOwner(master);
 
         backup.awaitBackup();
-        segment.assertNoComplaint();
+        segment.assertNoErrors();
         master.crash();
-        segment.holdsAlone(backup);
+        segment.awaitSoleOwner(backup);
         master.start();
-        segment.holdsAlone(master);
+        segment.awaitSoleOwner(master);
         backup.awaitBackup();
-        segment.assertNoComplaint();
+        segment.assertNoErrors();
     }
 
     static Stream<Arguments> otherOrders() {
@@ -112,26 +112,26 @@ class RealPeersTest {
         Peer b = segment.peers.get(1);
         Peer c = segment.peers.get(2);
         segment.startAll();
-        segment.holdsAlone(a);
-        segment.staysSo(a);
-        segment.assertNoComplaint();
+        segment.awaitSoleOwner(a);
+        segment.assertStaysSoleOwner(a);
+        segment.assertNoErrors();
 
         a.crash();
-        segment.holdsAlone(b);
+        segment.awaitSoleOwner(b);
         b.crash();
-        segment.holdsAlone(c);
+        segment.awaitSoleOwner(c);
         b.start();
-        segment.holdsAlone(b);
+        segment.awaitSoleOwner(b);
         a.start();
-        segment.holdsAlone(a);
-        segment.staysSo(a);
+        segment.awaitSoleOwner(a);
+        segment.assertStaysSoleOwner(a);
         b.awaitBackup();
         c.awaitBackup();
-        segment.assertNoComplaint();
+        segment.assertNoErrors();
     }
 
     @Test
-    void reportsConflictWithAddressLeftByKilledFrr(Lab lab) {
+    void reportsConflictWithVipLeftByKilledFrr(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Frr.VirtualRouter preferred = Router.of(Mode.V3_FAST, 200).frr();
@@ -204,7 +204,7 @@ class RealPeersTest {
         }
 
         /** Waits until this peer is the VIP's only owner, and the client reaches it there. */
-        void holdsAlone(Peer peer) {
+        void awaitSoleOwner(Peer peer) {
             lab.awaitSoleOwner(peer.host(), mode.vip(), LIMIT);
             Await.until(
                     "the client to reach " + mode.vip() + " at " + peer,
@@ -214,7 +214,7 @@ class RealPeersTest {
         }
 
         /** Asserts that this peer stays the only owner for longer than any BACKUP's Master_Down_Interval. */
-        void staysSo(Peer peer) {
+        void assertStaysSoleOwner(Peer peer) {
             Duration masterDown = Duration.ofMillis(4L * peer.router.intervalMillis());
             Await.holdsFor(
                     peer + " alone holds " + mode.vip(),
@@ -222,8 +222,8 @@ class RealPeersTest {
                     () -> lab.ownersOf(mode.vip()).equals(List.of(peer.host())));
         }
 
-        void assertNoComplaint() {
-            assertThat(peers).allSatisfy(Peer::assertNoComplaint);
+        void assertNoErrors() {
+            assertThat(peers).allSatisfy(Peer::assertNoErrors);
         }
     }
 }

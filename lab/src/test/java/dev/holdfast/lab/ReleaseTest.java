@@ -34,7 +34,7 @@ class ReleaseTest {
     private static final String NEW = "1.0.0";
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     @BeforeAll
     static void publishTwoVersions() {
@@ -57,7 +57,7 @@ class ReleaseTest {
                         Duration.ofMinutes(15),
                         List.of(
                                 "env",
-                                "--chdir=" + folder,
+                                "--chdir=" + directory,
                                 "SOURCE_DATE_EPOCH=1767225600",
                                 "XZ_LEVEL=0",
                                 "deploy=" + Path.of("../deploy").toAbsolutePath(),
@@ -75,7 +75,7 @@ class ReleaseTest {
         Host site = lab.host("site", "eth0", "10.77.0.99/24");
         HttpServer server = site.call(() -> {
             HttpServer files = SimpleFileServer.createFileServer(
-                    new InetSocketAddress(8000), folder.resolve("site"), SimpleFileServer.OutputLevel.NONE);
+                    new InetSocketAddress(8000), directory.resolve("site"), SimpleFileServer.OutputLevel.NONE);
             files.start();
             return files;
         });
@@ -91,7 +91,7 @@ class ReleaseTest {
                 "https",
                 "sh",
                 "-c",
-                "cd " + folder + " && exec openssl s_server -quiet -WWW -accept 8443 -key tls.key -cert tls.crt");
+                "cd " + directory + " && exec openssl s_server -quiet -WWW -accept 8443 -key tls.key -cert tls.crt");
         for (Debian host : hosts) {
             host.write("/usr/local/share/ca-certificates/site.crt", certificate + "\n");
             on(host, "update-ca-certificates");
@@ -112,7 +112,7 @@ class ReleaseTest {
 
     /** Covers both Debian 13 and Debian 12. */
     @Test
-    void threeHostsInstallAndKeepAddressThroughUpgrade(Lab lab) {
+    void threeHostsInstallAndKeepVipThroughUpgrade(Lab lab) {
         serve(lab);
         List<Debian> hosts = List.of(
                 Debian.boot(lab.host("a"), lab, DebianRoot.of("trixie")),
@@ -363,7 +363,7 @@ class ReleaseTest {
         List<String> command = new ArrayList<>(List.of(
                 "env",
                 "LC_ALL=C.UTF-8",
-                "HOME=" + folder,
+                "HOME=" + directory,
                 "ansible-playbook",
                 "--connection=ssh",
                 "--inventory=" + first.write("inventory.ini", inventory.toString()),

@@ -53,7 +53,7 @@ class RepairsTest {
                     awaitAnother(worker, "db", before);
                     Await.untilEqual(
                             "missing answers",
-                            SwarmTrial.REUNION,
+                            SwarmTrial.REJOIN,
                             () -> ServiceClient.unanswered(
                                     trial.cluster(), trial.cluster().workers()),
                             List.of());
@@ -78,8 +78,8 @@ class RepairsTest {
                 lab,
                 Setup.of(3).withClient(),
                 trial -> {
-                    Dockerd healer = trial.manager(1);
-                    List<Dockerd> lost = trial.managersBut(List.of(healer));
+                    Dockerd recoveringManager = trial.manager(1);
+                    List<Dockerd> lost = trial.managersExcept(List.of(recoveringManager));
                     trial.managers()
                             .forEach(engine -> trial.agent(engine)
                                     .process()
@@ -88,17 +88,17 @@ class RepairsTest {
                         trial.agent(engine).close();
                         engine.kill();
                     }
-                    QuorumLoss.awaitHealed(trial, healer, Instant.now());
-                    trial.agent(healer).terminate();
-                    healer.stop();
+                    QuorumLoss.awaitRecovery(trial, recoveringManager, Instant.now());
+                    trial.agent(recoveringManager).terminate();
+                    recoveringManager.stop();
                     trial.powerOn(lost);
-                    SwarmCluster.awaitLeader(lost, SwarmTrial.REUNION);
+                    SwarmCluster.awaitLeader(lost, SwarmTrial.REJOIN);
                     Await.untilEqual(
                             "missing answers",
-                            SwarmTrial.REUNION,
+                            SwarmTrial.REJOIN,
                             () -> ServiceClient.unanswered(trial.cluster(), lost),
                             List.of());
-                    trial.powerOn(List.of(healer));
+                    trial.powerOn(List.of(recoveringManager));
                     trial.assertRecovered(Instant.now());
 
                     Instant start = Instant.now();
@@ -130,7 +130,7 @@ class RepairsTest {
 
             trial.agent(engine).restart();
 
-            assertCured(trial, "remove-link", "Holdfast is removing network interface");
+            assertRepaired(trial, "remove-link", "Holdfast is removing network interface");
             assertThat(host.exec("ip", "-o", "link")).contains("vx-office");
         });
     }
@@ -196,7 +196,7 @@ class RepairsTest {
                     survivor.docker("kill", first);
                     String second = awaitAnother(survivor, "db", first);
 
-                    QuorumLoss.loseForGood(trial, List.of(trial.manager(1)));
+                    QuorumLoss.loseAndRecover(trial, List.of(trial.manager(1)));
 
                     awaitAnother(survivor, "db", second);
                     assertThat(trial.agent(survivor).log()).contains("[stopped-by-force]");
@@ -210,7 +210,7 @@ class RepairsTest {
                 "the gateway answers ARP for dead hosts", lab, Setup.of(2).withClient(), trial -> {
                     Host gateway = trial.cluster().gateway();
                     gateway.exec("sysctl", "-qw", "net.ipv4.ip_forward=1", "net.ipv4.conf.eth0.proxy_arp_pvlan=1");
-                    QuorumLoss.loseForGood(trial, List.of(trial.manager(1)));
+                    QuorumLoss.loseAndRecover(trial, List.of(trial.manager(1)));
                     trial.assertForces(1);
                 });
     }
@@ -256,7 +256,7 @@ class RepairsTest {
                             "9000");
                     String slow = awaitAnother(survivor, "slow", "");
 
-                    QuorumLoss.loseForGood(trial, List.of(trial.manager(1)));
+                    QuorumLoss.loseAndRecover(trial, List.of(trial.manager(1)));
 
                     Await.until("the container to find its name", SwarmTrial.RAFT, found);
                     awaitAnother(survivor, "slow", slow);
@@ -350,7 +350,7 @@ class RepairsTest {
         trial.agent(trial.manager(1)).process().awaitLine("the services passed the task and port checks", REPAIR);
     }
 
-    private static void assertCured(SwarmTrial trial, String action, String logLine) {
+    private static void assertRepaired(SwarmTrial trial, String action, String logLine) {
         AgentProcess agent = trial.agent(trial.manager(1));
         Instant start = Instant.now();
         agent.process().awaitLine(logLine, REPAIR);

@@ -25,7 +25,7 @@ final class RouterPair {
     static final String VIP_6 = "fd00:77::100";
     static final List<String> VIPS = List.of(VIP_4, VIP_6);
     static final List<String> INSTANCES = List.of("VI_4", "VI_6");
-    private static final Duration PEACE = Duration.ofMinutes(1);
+    private static final Duration STABLE_LIMIT = Duration.ofMinutes(1);
     static final Duration INTERVAL = Duration.ofMillis(100);
     /** The VIPs' lifetime at this interval, which is Master_Down_Interval rounded up to whole seconds. */
     static final Duration LIFETIME = Duration.ofSeconds(1);
@@ -50,11 +50,11 @@ final class RouterPair {
         private final @Nullable AgentProcess agent;
         private final @Nullable LabProcess other;
 
-        private Rival(Host host, Program program, int priority, LaunchOptions surroundings) {
+        private Rival(Host host, Program program, int priority, LaunchOptions launchOptions) {
             this.host = host;
             this.priority = priority;
             if (program == Program.HOLDFAST) {
-                agent = AgentProcess.start(host, holdfast(host, priority, INTERVAL), surroundings);
+                agent = AgentProcess.start(host, holdfast(host, priority, INTERVAL), launchOptions);
                 other = null;
             } else {
                 agent = null;
@@ -111,10 +111,10 @@ final class RouterPair {
     }
 
     /** Starts both routers, the first one on the given host and with the given launch options. */
-    static RouterPair start(Lab lab, Host a, Program first, LaunchOptions surroundings, Program second) {
+    static RouterPair start(Lab lab, Host a, Program first, LaunchOptions launchOptions, Program second) {
         Host b = lab.host("b");
         RouterPair routers = new RouterPair(
-                lab, new Rival(a, first, HIGH, surroundings), new Rival(b, second, LOW, LaunchOptions.DEFAULT));
+                lab, new Rival(a, first, HIGH, launchOptions), new Rival(b, second, LOW, LaunchOptions.DEFAULT));
         routers.awaitStable();
         return routers;
     }
@@ -170,39 +170,39 @@ final class RouterPair {
     // ---- VIP ownership
 
     /** Waits until exactly these routers own the VIP. */
-    void awaitHolders(String vip, Set<Rival> expected) {
+    void awaitOwners(String vip, Set<Rival> expected) {
         Set<Host> hosts = hosts(expected);
-        Await.untilEqual("the holders of " + vip, LIMIT, () -> Set.copyOf(lab.ownersOf(vip)), hosts);
+        Await.untilEqual("the owners of " + vip, LIMIT, () -> Set.copyOf(lab.ownersOf(vip)), hosts);
     }
 
     /** Waits until exactly these routers own both VIPs. */
-    void awaitHolders(Set<Rival> expected) {
-        VIPS.forEach(vip -> awaitHolders(vip, expected));
+    void awaitOwners(Set<Rival> expected) {
+        VIPS.forEach(vip -> awaitOwners(vip, expected));
     }
 
     /**
      * Asserts that exactly these routers own both VIPs for the given time. An agent that a busy machine has stalled
      * releases its VIPs and claims them again. That is tolerated once, because more would point to a bug.
      */
-    void assertHeldBy(Set<Rival> expected, Duration time) {
+    void assertOwnedBy(Set<Rival> expected, Duration time) {
         Instant since = Instant.now();
         Set<Host> hosts = hosts(expected);
         Await.holdsFor("%s own the VIPs".formatted(hosts), time, () -> {
             for (String vip : VIPS) {
-                Set<Host> holders = Set.copyOf(lab.ownersOf(vip));
-                if (!hosts.containsAll(holders)) {
+                Set<Host> owners = Set.copyOf(lab.ownersOf(vip));
+                if (!hosts.containsAll(owners)) {
                     return false;
                 }
-                if (!holders.equals(hosts)) {
-                    Await.until("the router that released " + vip + " to say that it slept", LIMIT, () -> hasOneSlept(since));
+                if (!owners.equals(hosts)) {
+                    Await.until("the router that released " + vip + " to say that it slept", LIMIT, () -> hasStalled(since));
                 }
             }
             return true;
         });
-        assertThat(linesOfSleep(since))
+        assertThat(stallLines(since))
                 .as("stalls, of one instance for each address")
                 .hasSizeLessThanOrEqualTo(VIPS.size());
-        awaitHolders(expected);
+        awaitOwners(expected);
     }
 
     /** Returns the history of the VIP's owners. */
@@ -216,7 +216,7 @@ final class RouterPair {
 
     /** Waits until the first router is the only owner, and both routers report the matching state. */
     void awaitStable() {
-        awaitHolders(Set.of(first));
+        awaitOwners(Set.of(first));
         for (String instance : INSTANCES) {
             awaitState(first, instance, "MASTER");
             awaitState(second, instance, "BACKUP");
@@ -235,7 +235,7 @@ final class RouterPair {
      */
     void assertStableSince(Instant restored) {
         // Retry, because a machine that stalls the MASTER for Master_Down_Interval causes a legitimate failover.
-        Await.until("the VIPs to stop moving", PEACE, this::staysStable);
+        Await.until("the VIPs to stop moving", STABLE_LIMIT, this::staysStable);
         for (VipWatch watch : watches.values()) {
             assertThat(watch.longestOverlapSince(restored))
                     .as("two owners after the repair: %s", watch.ownerships())
@@ -257,7 +257,7 @@ final class RouterPair {
         Instant quiet = Instant.now().plus(NOISE);
         if (first.isHoldfast() || second.isHoldfast()) {
             Await.until(
-                    "the first to send, and the second to receive, %d more adverts of each family".formatted(adverts),
+                    "the first to send, and the second to receive, %d more advertisements from each family".formatted(adverts),
                     LIMIT,
                     () -> INSTANCES.stream()
                             .allMatch(instance -> (!first.isHoldfast()
@@ -267,11 +267,11 @@ final class RouterPair {
                                             || count(second, "holdfast_vrrp_advertisements_received_total", instance)
                                                     >= heard.getOrDefault(instance, 0.0) + adverts)));
         }
-        awaitHolders(Set.of(first));
+        awaitOwners(Set.of(first));
         return watches.values().stream()
                 .flatMap(watch -> watch.ownerships().stream())
-                .noneMatch(holding -> holding.from().isAfter(quiet)
-                        || holding.to().filter(end -> end.isAfter(quiet)).isPresent());
+                .noneMatch(ownership -> ownership.from().isAfter(quiet)
+                        || ownership.to().filter(end -> end.isAfter(quiet)).isPresent());
     }
 
     /**
@@ -279,14 +279,14 @@ final class RouterPair {
      * stalled one of them, its VIPs remain until they expire or until it runs again.
      */
     private Duration longestOverlap(Instant since) {
-        return INTERVAL.plus(BUSY).plus(hasOneSlept(since) ? LIFETIME : Duration.ZERO);
+        return INTERVAL.plus(BUSY).plus(hasStalled(since) ? LIFETIME : Duration.ZERO);
     }
 
-    private boolean hasOneSlept(Instant since) {
-        return !linesOfSleep(since).isEmpty();
+    private boolean hasStalled(Instant since) {
+        return !stallLines(since).isEmpty();
     }
 
-    private List<String> linesOfSleep(Instant since) {
+    private List<String> stallLines(Instant since) {
         return both().stream()
                 .flatMap(rival -> rival.process().lines().stream())
                 .filter(line -> line.at().isAfter(since) && line.text().contains("this host slept"))
@@ -304,36 +304,36 @@ final class RouterPair {
      */
     void assertUnmovedSince(Instant since, Duration atMost) {
         for (VipWatch watch : watches.values()) {
-            List<VipWatch.Ownership> holdings = watch.ownerships().stream()
-                    .filter(holding ->
-                            holding.to().filter(end -> end.isBefore(since)).isEmpty())
+            List<VipWatch.Ownership> ownerships = watch.ownerships().stream()
+                    .filter(ownership ->
+                            ownership.to().filter(end -> end.isBefore(since)).isEmpty())
                     .toList();
-            assertThat(holdings).allMatch(holding -> holding.host() == first.host());
-            for (int i = 1; i < holdings.size(); i++) {
-                Instant gone = holdings.get(i - 1).to().orElseThrow();
-                assertThat(Duration.between(gone, holdings.get(i).from()))
-                        .as("without the address: %s", holdings)
+            assertThat(ownerships).allMatch(ownership -> ownership.host() == first.host());
+            for (int i = 1; i < ownerships.size(); i++) {
+                Instant gone = ownerships.get(i - 1).to().orElseThrow();
+                assertThat(Duration.between(gone, ownerships.get(i).from()))
+                        .as("without the VIP: %s", ownerships)
                         .isLessThan(atMost);
             }
         }
     }
 
     /** Stops both routers with SIGTERM, checks Holdfast's log, and waits until the VIPs are gone. */
-    void leave() {
+    void stop() {
         for (Rival rival : List.of(second, first)) {
             rival.process().signal("TERM");
             rival.process().awaitExit(LIMIT);
             if (rival.isHoldfast()) {
-                assertSound(rival);
+                assertNoInternalErrors(rival);
             }
         }
-        awaitHolders(Set.of());
+        awaitOwners(Set.of());
     }
 
     // ---- Logs
 
     /** Returns the number of lines that a router has logged so far, as a starting point for {@link #awaitLogged}. */
-    static int printed(Rival rival) {
+    static int logLength(Rival rival) {
         return rival.process().lines().size();
     }
 
@@ -348,7 +348,7 @@ final class RouterPair {
     }
 
     /** Asserts that the log contains no internal errors. */
-    static void assertSound(Rival rival) {
+    static void assertNoInternalErrors(Rival rival) {
         assertThat(rival.process().log())
                 .as("the log of %s", rival.host())
                 .doesNotContain(" ERROR ")

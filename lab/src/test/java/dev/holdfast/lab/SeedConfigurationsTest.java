@@ -132,7 +132,7 @@ class SeedConfigurationsTest {
 
     @Test
     @Tag("soak")
-    void runsMastersCloudHookLastAfterSplit(Lab lab) throws IOException {
+    void runsMastersCloudHookLastAfterPartition(Lab lab) throws IOException {
         List<Host> hosts =
                 List.of(lab.host("a", "eth0", "172.26.100.11/20"), lab.host("b", "eth0", "172.26.100.12/20"));
         Host winner = hosts.getFirst();
@@ -152,7 +152,7 @@ class SeedConfigurationsTest {
     }
 
     @Test
-    void runsClusterWithUnadvertisedAddress(Lab lab) throws IOException {
+    void runsClusterWithUnadvertisedVip(Lab lab) throws IOException {
         String text = seed("cluster.conf");
         List<AgentProcess> agents = new ArrayList<>();
         for (int i = 0; i < 2; i++) {

@@ -16,7 +16,7 @@ final class ServiceClient implements AutoCloseable {
     static final List<String> SERVICES = List.of("api", "page");
 
     private static final String NAME = "api";
-    private static final int NAMESAKES = 2;
+    private static final int REPLICAS = 2;
     private static final Duration PERIOD = Duration.ofMillis(500);
 
     private final SwarmCluster cluster;
@@ -32,7 +32,7 @@ final class ServiceClient implements AutoCloseable {
     /** Creates the services without waiting for them. */
     static void createServices(Dockerd manager) {
         List<String> inNetwork = List.of("--network", "backend", "--endpoint-mode", "dnsrr");
-        Swarm.createWebService(manager, NAME, with(inNetwork, List.of("--replicas", Integer.toString(NAMESAKES))));
+        Swarm.createWebService(manager, NAME, with(inNetwork, List.of("--replicas", Integer.toString(REPLICAS))));
         Swarm.createWebService(manager, "page", with(inNetwork, Swarm.AT_PORT_80_OF_EACH_HOST));
     }
 
@@ -60,10 +60,10 @@ final class ServiceClient implements AutoCloseable {
     }
 
     private static void awaitAllManagers(SwarmCluster cluster, Dockerd leader, Duration limit) {
-        Await.untilEqual("hosts that don't serve the whole page", limit, () -> lacking(cluster, leader), List.of());
+        Await.untilEqual("hosts that don't serve the whole page", limit, () -> failingHosts(cluster, leader), List.of());
     }
 
-    private static List<String> lacking(SwarmCluster cluster, Dockerd leader) {
+    private static List<String> failingHosts(SwarmCluster cluster, Dockerd leader) {
         List<Swarm.Node> nodes = Swarm.nodes(leader);
         if (nodes.isEmpty()) {
             return List.of("the leader lists no nodes");
@@ -75,7 +75,7 @@ final class ServiceClient implements AutoCloseable {
         return SwarmCluster.hosts(cluster.engines()).stream()
                 .filter(host -> present.contains(host.address()))
                 .map(host -> host + ": " + WebPages.read(cluster.gateway(), host, WebPages.ASK_ALL + NAME))
-                .filter(page -> page.contains(WebPages.SILENT) || page.lines().count() != NAMESAKES)
+                .filter(page -> page.contains(WebPages.SILENT) || page.lines().count() != REPLICAS)
                 .toList();
     }
 
@@ -88,7 +88,7 @@ final class ServiceClient implements AutoCloseable {
         for (Host host : SwarmCluster.hosts(present)) {
             for (String service : SERVICES) {
                 String page = WebPages.read(cluster.gateway(), host, WebPages.ASK_ALL + service);
-                int wanted = service.equals(NAME) ? NAMESAKES : present.size();
+                int wanted = service.equals(NAME) ? REPLICAS : present.size();
                 if (page.contains(WebPages.SILENT) || page.lines().count() < wanted) {
                     unanswered.add(service + " at " + host + ": "
                             + page.lines().sorted().toList());
@@ -100,7 +100,7 @@ final class ServiceClient implements AutoCloseable {
     }
 
     /** Returns the total and the longest outage so far in seconds, formatted for the report. */
-    String without() {
+    String outageSummary() {
         PageReader.Outage outage = reader.outageBetween(begun, Instant.now());
         return outage.total().isZero()
                 ? "0"

@@ -51,7 +51,7 @@ class SideEffectsTest {
         String config = Router.of(mode, 100, a).holdfast(b, key, "");
         AgentProcess.start(a, Router.of(mode, 200, b).holdfast(a, key, ""));
         AgentProcess.start(b, config);
-        Await.until("two holders", LIMIT, () -> a.holds(Router.VIP) && b.holds(Router.VIP));
+        Await.until("two owners", LIMIT, () -> a.holds(Router.VIP) && b.holds(Router.VIP));
 
         String remedy = Await.value(
                 "doctor to name NAT",
@@ -63,7 +63,7 @@ class SideEffectsTest {
     }
 
     @Test
-    void detectsAndFixesVirtualAddressAsSource(Lab lab) {
+    void detectsAndFixesVipAsSource(Lab lab) {
         Host a = lab.host("a");
         String config = Router.tolerant(Mode.V3_FAST, 100).holdfast(a);
         AgentProcess.start(a, config);
@@ -83,7 +83,7 @@ class SideEffectsTest {
     }
 
     @Test
-    void warnsAboutLifetimeOfGatewaysOnlyAddress(Lab lab) {
+    void warnsAboutLifetimeIfVipIsGatewaysOnlyAddress(Lab lab) {
         Host a = lab.host("a");
         Router router = Router.of(Mode.V3_IPV6, 100);
         String code = "vip-lifetime-advertised";

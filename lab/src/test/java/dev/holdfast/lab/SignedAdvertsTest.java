@@ -45,7 +45,7 @@ class SignedAdvertsTest {
     }
 
     @Test
-    void strangersAndForgersCannotTakeAddress(Lab lab) {
+    void strangersAndForgersCannotTakeVip(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         AgentProcess master = agent(a, Mode.V3_FAST, 200, key(1, ONE));
@@ -167,7 +167,7 @@ class SignedAdvertsTest {
         lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         double heard = last.metric("holdfast_vrrp_advertisements_received_total");
         Await.until(
-                "adverts of keepalived",
+                "advertisements from keepalived",
                 LIMIT,
                 () -> last.metric("holdfast_vrrp_advertisements_received_total") > heard + 2);
 

@@ -23,41 +23,41 @@ class StacksSoakTest {
     @Test
     void healsOrdinaryStacks(Lab lab) throws Exception {
         SwarmTrial.run("ordinary stack files", lab, SETUP, trial -> {
-            Dockerd healer = trial.manager(1);
+            Dockerd recoveringManager = trial.manager(1);
             Dockerd worker = trial.cluster().workers().getFirst();
-            AgentProcess agent = trial.agent(healer);
+            AgentProcess agent = trial.agent(recoveringManager);
             prepare(trial);
             mountNas(trial);
             deploy(trial, trial.manager(2), List.of("shared", "tied"));
-            deploy(trial, healer, List.of("cache", "grace", "paused"));
-            setOthers(trial, healer, "pause");
-            pauseUpdate(healer);
-            setOthers(trial, healer, "active");
+            deploy(trial, recoveringManager, List.of("cache", "grace", "paused"));
+            setOthers(trial, recoveringManager, "pause");
+            pauseUpdate(recoveringManager);
+            setOthers(trial, recoveringManager, "active");
             awaitWarning(agent, "paused");
             assertThat(agent.status().path("problems").valueStream().toList())
                     .noneMatch(problem -> problem.path("code").asText().equals("service-not-pinned")
                             && problem.path("detail").asText().matches(".*(cache|grace|shared|tied)_it.*"));
-            String volume = healer.get("/containers/" + task(healer, "cache") + "/json")
+            String volume = recoveringManager.get("/containers/" + task(recoveringManager, "cache") + "/json")
                     .at("/Mounts/0/Name")
                     .asText();
 
-            healAndAssertAtHome(trial, List.of("paused"));
+            recoverAndAssertTasksStay(trial, List.of("paused"));
 
             for (String stack : List.of("cache", "grace", "shared")) {
                 Await.until(
                         stack + " to run",
-                        SwarmTrial.REUNION,
-                        () -> !(task(healer, stack) + task(worker, stack)).isEmpty());
+                        SwarmTrial.REJOIN,
+                        () -> !(task(recoveringManager, stack) + task(worker, stack)).isEmpty());
             }
-            assertThat(task(healer, "tied") + task(worker, "tied")).isEmpty();
+            assertThat(task(recoveringManager, "tied") + task(worker, "tied")).isEmpty();
             assertThat(agent.status().toString()).doesNotContain("data-left-behind");
-            Path starts = healer.data().resolve("volumes/" + volume + "/_data/starts");
+            Path starts = recoveringManager.data().resolve("volumes/" + volume + "/_data/starts");
             assertThat(starts).isNotEmptyFile();
-            String tool = healer.docker("ps", "-a", "-f", "label=holdfast.kept", "--format", "{{.Names}}");
+            String tool = recoveringManager.docker("ps", "-a", "-f", "label=holdfast.kept", "--format", "{{.Names}}");
             assertThat(agent.log()).contains("docker rm -v " + tool);
-            healer.docker("cp", tool + ":/data/starts", healer.host().directory().toString());
-            healer.docker("rm", "-v", tool);
-            healer.docker("volume", "rm", volume);
+            recoveringManager.docker("cp", tool + ":/data/starts", recoveringManager.host().directory().toString());
+            recoveringManager.docker("rm", "-v", tool);
+            recoveringManager.docker("volume", "rm", volume);
             assertThat(starts).doesNotExist();
         });
     }
@@ -69,12 +69,12 @@ class StacksSoakTest {
             prepare(trial);
             deploy(trial, trial.manager(1), stacks);
             stacks.forEach(stack -> awaitWarning(trial.agent(trial.manager(1)), stack));
-            healAndAssertAtHome(trial, stacks);
+            recoverAndAssertTasksStay(trial, stacks);
         });
     }
 
     @Test
-    void replicasWithOwnDataBlockHeal(Lab lab) throws Exception {
+    void replicasWithOwnDataBlockRecovery(Lab lab) throws Exception {
         SwarmTrial.run("replicas with their own data", lab, SETUP, trial -> {
             AgentProcess agent = trial.agent(trial.manager(1));
             prepare(trial);
@@ -84,27 +84,27 @@ class StacksSoakTest {
                     SwarmTrial.RAFT,
                     () -> agent.status().toString().contains("A recovery could not protect replicas_"));
             trial.manager(2).host().link().cut();
-            agent.awaitRefusal("data-at-risk", SwarmTrial.REUNION);
+            agent.awaitRefusal("data-at-risk", SwarmTrial.REJOIN);
             trial.assertForces(0);
         });
     }
 
-    private static void healAndAssertAtHome(SwarmTrial trial, List<String> stacks) {
-        Dockerd healer = trial.manager(1);
+    private static void recoverAndAssertTasksStay(SwarmTrial trial, List<String> stacks) {
+        Dockerd recoveringManager = trial.manager(1);
         Dockerd worker = trial.cluster().workers().getFirst();
-        List<String> before = stacks.stream().map(stack -> task(healer, stack)).toList();
+        List<String> before = stacks.stream().map(stack -> task(recoveringManager, stack)).toList();
         trial.manager(2).host().link().cut();
-        healer.awaitForceCall(SwarmTrial.REUNION);
+        recoveringManager.awaitForceCall(SwarmTrial.REJOIN);
         for (String stack : stacks) {
-            Await.until("a new task of " + stack, SwarmTrial.REUNION, () -> {
-                String now = task(healer, stack);
+            Await.until("a new task of " + stack, SwarmTrial.REJOIN, () -> {
+                String now = task(recoveringManager, stack);
                 return !now.isEmpty() && !before.contains(now);
             });
         }
         Await.until(
                 "the worker to be ready",
-                SwarmTrial.REUNION,
-                () -> Swarm.nodes(healer).stream()
+                SwarmTrial.REJOIN,
+                () -> Swarm.nodes(recoveringManager).stream()
                         .anyMatch(node ->
                                 node.role().equals("worker") && node.state().equals("ready")));
         for (String stack : stacks) {

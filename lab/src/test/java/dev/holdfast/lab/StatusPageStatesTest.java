@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("browser")
 class StatusPageStatesTest {
-    private static final Path PICTURES = Path.of("target/status-page");
+    private static final Path SCREENSHOTS = Path.of("target/status-page");
     private static final Duration SOON = Duration.ofSeconds(30);
 
     private static final Pattern AGO = Pattern.compile("\"@([+-]\\d+)\"");
@@ -53,7 +53,7 @@ class StatusPageStatesTest {
                     type));
         }
 
-        synchronized void tell(Config state) throws IOException {
+        synchronized void publish(Config state) throws IOException {
             Instant now = Instant.now();
             ClusterReport cluster = ClusterReport.of(read(state, "agents", ClusterReport.Agent[].class, now), now);
             latest = new Version(
@@ -82,7 +82,7 @@ class StatusPageStatesTest {
     }
 
     @Test
-    void rendersEachStateAtAnyWidth(@TempDir Path folder) throws Exception {
+    void rendersEachStateAtAnyWidth(@TempDir Path directory) throws Exception {
 
         Config states = ConfigFactory.parseResources(getClass(), "page-states.conf")
                 .withFallback(hundredServices())
@@ -94,12 +94,12 @@ class StatusPageStatesTest {
                         List.of(),
                         none(),
                         new ServerSentEvents(feed));
-                Browser browser = Browser.start(folder)) {
+                Browser browser = Browser.start(directory)) {
             InetSocketAddress address = Await.value(
                     "the page to be served", SOON, () -> api.address().orElse(null));
             for (String name : new TreeSet<>(states.root().keySet())) {
                 Config state = states.getConfig(name);
-                feed.tell(state);
+                feed.publish(state);
                 browser.open("http://127.0.0.1:" + address.getPort() + "/");
                 List<String> says = state.getStringList("says");
                 Await.until(name + " to say " + says, SOON, () -> {
@@ -112,12 +112,12 @@ class StatusPageStatesTest {
                         .isEqualTo("0");
                 for (int width : new int[] {390, 1440}) {
                     for (String scheme : List.of("light", "dark")) {
-                        browser.look(width, scheme);
+                        browser.emulate(width, scheme);
                         assertThat(browser.evaluate("document.documentElement.scrollWidth <= innerWidth"))
                                 .as(name + " fits into " + width + " pixels")
                                 .isEqualTo("true");
                         if (Boolean.getBoolean("holdfast.screenshots")) {
-                            browser.picture(PICTURES.resolve(name + "-" + width + "-" + scheme + ".png"));
+                            browser.screenshot(SCREENSHOTS.resolve(name + "-" + width + "-" + scheme + ".png"));
                         }
                     }
                 }
@@ -127,7 +127,7 @@ class StatusPageStatesTest {
                     "the runbook to be shown",
                     SOON,
                     () -> browser.text(":target").equals("host-unreachable"));
-            assertThat(browser.complaints()).isEmpty();
+            assertThat(browser.errors()).isEmpty();
         }
     }
 

@@ -34,7 +34,7 @@ class StatusPageTest {
     @ParameterizedTest
     @Tag("soak")
     @EnumSource(names = {"V2_MULTICAST", "V3_FAST"})
-    void reconnectsThroughVirtualAddressWithinTwoSeconds(Mode mode, Lab lab) throws Exception {
+    void reconnectsThroughVipWithinTwoSeconds(Mode mode, Lab lab) throws Exception {
 
         Host a = lab.host("a");
         Host b = lab.host("b");
@@ -78,7 +78,7 @@ class StatusPageTest {
         agentA.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
         Browser browser = Browser.start(viewer);
         lab.closeWithLab(browser);
-        browser.look(1280, "light");
+        browser.emulate(1280, "light");
         browser.open("http://" + b.address() + ":9651/");
 
         awaitText(browser, "#said", "VIP owner: a");
@@ -95,7 +95,7 @@ class StatusPageTest {
         awaitText(browser, "#said", "VIP owner: b");
         awaitText(browser, "#timeline", "10.77.0.100 failed over from a to b in 0.");
         awaitText(browser, "#timeline", "a is down");
-        browser.look(390, "dark");
+        browser.emulate(390, "dark");
         assertThat(browser.evaluate("document.documentElement.scrollWidth <= innerWidth"))
                 .as("nothing is cut off at a phone's width")
                 .isEqualTo("true");
@@ -109,6 +109,6 @@ class StatusPageTest {
         awaitText(browser, "#said", "VIP owner: a");
         Await.until(
                 "the page to be live again", SOON, () -> browser.text("#live").equals("Live"));
-        assertThat(browser.complaints()).isEmpty();
+        assertThat(browser.errors()).isEmpty();
     }
 }

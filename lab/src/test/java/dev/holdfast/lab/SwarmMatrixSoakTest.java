@@ -83,10 +83,10 @@ class SwarmMatrixSoakTest {
     void rejoinsManagerStuckOnDeadPeer(Lab lab) throws Exception {
         run("quorum lost, a manager returns without the one that it had joined", lab, Setup.of(3), trial -> {
             Dockerd second = trial.manager(2);
-            QuorumLoss.loseForGood(trial, List.of(trial.manager(1), second));
+            QuorumLoss.loseAndRecover(trial, List.of(trial.manager(1), second));
             Instant returned = second.host().link().restore();
-            trial.agent(second).process().awaitLine("has finished taking this node out of the Swarm", SwarmTrial.REUNION);
-            SwarmCluster.awaitLeader(trial.managersBut(List.of(trial.manager(1))), SwarmTrial.RAFT);
+            trial.agent(second).process().awaitLine("has finished taking this node out of the Swarm", SwarmTrial.REJOIN);
+            SwarmCluster.awaitLeader(trial.managersExcept(List.of(trial.manager(1))), SwarmTrial.RAFT);
             trial.took("manager again", returned);
             trial.assertRecovered(trial.manager(1).host().link().restore());
             trial.assertForces(1);
@@ -107,7 +107,7 @@ class SwarmMatrixSoakTest {
             master.host().link().cut();
             assertThat(master.host().succeeds("ping", "-c1", "-w5", "10.78.0.1"))
                     .isTrue();
-            SwarmCluster.awaitLeader(trial.managersBut(List.of(master)), SwarmTrial.RAFT);
+            SwarmCluster.awaitLeader(trial.managersExcept(List.of(master)), SwarmTrial.RAFT);
             trial.agent(master).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
             SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
             trial.assertForces(0);
@@ -123,7 +123,7 @@ class SwarmMatrixSoakTest {
     void doesNotForceOnOneWayCut(Lab lab) throws Exception {
         run("leader's host is not heard by the other managers, but by the gateway", lab, Setup.of(3), trial -> {
             Dockerd master = trial.manager(1);
-            List<Dockerd> others = trial.managersBut(List.of(master));
+            List<Dockerd> others = trial.managersExcept(List.of(master));
             trial.cluster().network().dropOutgoing(master.host(), SwarmCluster.hosts(others));
             SwarmCluster.awaitLeader(others, SwarmTrial.RAFT);
             trial.agent(master).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
@@ -146,19 +146,19 @@ class SwarmMatrixSoakTest {
     }
 
     @Test
-    void hostReturningAfterHealStaysBackupUntilItRejoins(Lab lab) throws Exception {
+    void hostReturningAfterRecoveryStaysBackupUntilItRejoins(Lab lab) throws Exception {
         run("quorum lost, the preferred host returns, with track.swarm", lab, Setup.of(2), trial -> {
             Dockerd preferred = trial.manager(1);
             AgentProcess agent = trial.agent(preferred);
             agent.process().kill();
             preferred.kill();
-            QuorumLoss.awaitHealed(trial, trial.manager(2), Instant.now());
+            QuorumLoss.awaitRecovery(trial, trial.manager(2), Instant.now());
             // Block the manager port, because the time until a manager learns of the forced recovery is unpredictable.
             preferred.host().exec("iptables", "-I", "OUTPUT", "-p", "tcp", "--dport", "2377", "-j", "REJECT");
             trial.powerOn(List.of(preferred));
             agent.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
             Await.holdsFor(
-                    "m2 to keep the address",
+                    "m2 to keep the VIP",
                     SwarmTrial.SOON,
                     () -> !preferred.host().holds(Router.VIP));
             preferred.host().exec("iptables", "-D", "OUTPUT", "1");
@@ -169,17 +169,17 @@ class SwarmMatrixSoakTest {
     }
 
     @Test
-    void hostRepluggedAfterHealStaysBackupButCanTakeOver(Lab lab) throws Exception {
+    void hostRepluggedAfterRecoveryStaysBackupButCanTakeOver(Lab lab) throws Exception {
         run("quorum lost, the preferred host's cable returns, with track.swarm", lab, Setup.of(2), trial -> {
             Dockerd preferred = trial.manager(1);
             Host host = preferred.host();
             host.link().unplug();
-            QuorumLoss.awaitHealed(trial, trial.manager(2), Instant.now());
+            QuorumLoss.awaitRecovery(trial, trial.manager(2), Instant.now());
             trial.agent(preferred).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
             trial.waitOutHold();
             host.exec("iptables", "-I", "OUTPUT", "-p", "tcp", "--dport", "2377", "-j", "REJECT");
             host.link().plug();
-            Await.holdsFor("m2 to keep the address", SwarmTrial.SOON, () -> !host.holds(Router.VIP));
+            Await.holdsFor("m2 to keep the VIP", SwarmTrial.SOON, () -> !host.holds(Router.VIP));
             trial.agent(trial.manager(2)).process().kill();
             Await.until("m1 to take over", Duration.ofSeconds(5), () -> host.holds(Router.VIP));
             trial.agent(trial.manager(2)).restart();
@@ -191,41 +191,41 @@ class SwarmMatrixSoakTest {
 
     /** m2 has discarded its Swarm state in favor of m1's, which shows m3 that its own state is outdated. */
     @Test
-    void waitsForLostHealer(Lab lab) throws Exception {
+    void waitsForLostRecoveringManager(Lab lab) throws Exception {
         SwarmTrial.run("the recovering manager is lost while the others return", lab, Setup.of(3), trial -> {
-            Dockerd healer = trial.manager(1);
+            Dockerd recoveringManager = trial.manager(1);
             Dockerd last = trial.manager(3);
             // A service that is lost with m1 gives the others a reason to force as soon as the hold time has passed.
-            trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "pause"));
-            Swarm.createService(healer, "single", 1);
-            trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "active"));
+            trial.managersExcept(List.of(recoveringManager)).forEach(engine -> setAvailability(recoveringManager, engine, "pause"));
+            Swarm.createService(recoveringManager, "single", 1);
+            trial.managersExcept(List.of(recoveringManager)).forEach(engine -> setAvailability(recoveringManager, engine, "active"));
             trial.waitOutHold();
-            QuorumLoss.loseForGood(trial, trial.managersBut(List.of(healer)));
+            QuorumLoss.loseAndRecover(trial, trial.managersExcept(List.of(recoveringManager)));
             trial.configure(last, "heal.patience = 10m");
-            Swarm.createSecret(healer, "later", "made after the force");
+            Swarm.createSecret(recoveringManager, "later", "made after the force");
             trial.manager(2).host().link().restore();
             Await.until(
                     "m2 to drop its copy",
-                    SwarmTrial.REUNION,
+                    SwarmTrial.REJOIN,
                     () -> !trial.manager(2)
                             .get("/info")
                             .at("/Swarm/ControlAvailable")
                             .asBoolean(true));
-            trial.agent(healer).process().kill();
-            healer.kill();
+            trial.agent(recoveringManager).process().kill();
+            recoveringManager.kill();
             trial.agent(trial.manager(2)).awaitSwarmState("WORKER", SwarmTrial.RAFT);
             trial.agent(trial.manager(2)).reload(withLowestPriority(trial.manager(2)));
             last.host().link().restore();
             Await.until(
                     "m3 to wait for the newer copy, or to force",
-                    SwarmTrial.REUNION,
+                    SwarmTrial.REJOIN,
                     () -> trial.cluster().forceCalls() > 1
                             || trial.agent(last).command("status", "localhost").contains("newer-state-unreachable"));
             // Meanwhile, m2 may try to join m1 and end up broken. Its agent then needs two minutes to join again.
             SwarmTrial.pass(Duration.ofMinutes(1));
             trial.assertForces(1);
-            trial.powerOn(List.of(healer));
-            trial.assertKept(trial.cluster().awaitAllManagers(SwarmTrial.REUNION.plus(SwarmTrial.REUNION)));
+            trial.powerOn(List.of(recoveringManager));
+            trial.assertKept(trial.cluster().awaitAllManagers(SwarmTrial.REJOIN.plus(SwarmTrial.REJOIN)));
             assertThat(Swarm.secrets(trial.cluster().awaitAllManagers(SwarmTrial.RAFT)))
                     .contains("later");
             trial.assertForces(1);
@@ -246,7 +246,7 @@ class SwarmMatrixSoakTest {
         SwarmTrial.run("each host recovers while the other is away", lab, Setup.of(2), trial -> {
             Dockerd first = trial.manager(1);
             Dockerd second = trial.manager(2);
-            QuorumLoss.loseForGood(trial, List.of(second));
+            QuorumLoss.loseAndRecover(trial, List.of(second));
             Await.until(
                     "m1 to finish the recovery",
                     SwarmTrial.RAFT,
@@ -255,12 +255,12 @@ class SwarmMatrixSoakTest {
                     "node", "update", "--label-add", "disk=ssd", first.host().name());
             trial.agent(first).process().kill();
             first.kill();
-            QuorumLoss.awaitHealed(trial, second, second.host().link().restore());
+            QuorumLoss.awaitRecovery(trial, second, second.host().link().restore());
             trial.powerOn(List.of(first));
             SwarmCluster.awaitLeader(List.of(first), SwarmTrial.RAFT);
             Await.until(
                     "the label to prevent the merge",
-                    SwarmTrial.REUNION,
+                    SwarmTrial.REJOIN,
                     () -> trial.managers().stream()
                             .anyMatch(engine -> trial.agent(engine)
                                     .tryCommand("status", "localhost")
@@ -268,7 +268,7 @@ class SwarmMatrixSoakTest {
                                     .contains("they differ in node")));
             first.docker("node", "update", "--label-rm", "disk", first.host().name());
             Instant both = Instant.now();
-            trial.assertKept(trial.cluster().awaitAllManagers(SwarmTrial.REUNION.plus(SwarmTrial.RAFT)));
+            trial.assertKept(trial.cluster().awaitAllManagers(SwarmTrial.REJOIN.plus(SwarmTrial.RAFT)));
             trial.took("healthy", both);
             trial.assertForces(2);
         });
@@ -276,7 +276,7 @@ class SwarmMatrixSoakTest {
 
     /** Waiting for three timeouts would take 84 s. */
     @Test
-    void movesAddressOffHungDockerAfterOneTimeout(Lab lab) throws Exception {
+    void movesVipOffHungDockerAfterOneTimeout(Lab lab) throws Exception {
         run("the MASTER's engine hangs, with track.swarm", lab, Setup.of(3), trial -> {
             Dockerd master = trial.manager(1);
             Await.until(
@@ -293,7 +293,7 @@ class SwarmMatrixSoakTest {
 
     /** The only task of a service with a host-mode port runs on a host other than the MASTER. */
     @Test
-    void reportsPortMissingAtAddress(Lab lab) throws Exception {
+    void reportsPortMissingAtVip(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a port in host mode is not on the MASTER", lab, Setup.of(1).withWorkers(1), trial -> {
                     Dockerd master = trial.manager(1);
@@ -332,9 +332,9 @@ class SwarmMatrixSoakTest {
         run("quorum lost, both survivors are MASTER of an instance", lab, Setup.of(4), trial -> {
             List<Dockerd> survivors = trial.managers().subList(0, 2);
             trial.shareLoadWith(survivors.getLast());
-            List<Dockerd> lost = trial.managersBut(survivors);
+            List<Dockerd> lost = trial.managersExcept(survivors);
             lost.forEach(engine -> engine.host().link().cut());
-            Await.until("a force", SwarmTrial.REUNION, () -> trial.cluster().forceCalls() > 0);
+            Await.until("a forced recovery", SwarmTrial.REJOIN, () -> trial.cluster().forceCalls() > 0);
             SwarmCluster.awaitLeader(survivors, SwarmTrial.RAFT);
             SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
             trial.assertForces(1);
@@ -355,7 +355,7 @@ class SwarmMatrixSoakTest {
             leaving.host().link().cut();
             Await.until(
                     "m1 to expect m2 back",
-                    SwarmTrial.REUNION,
+                    SwarmTrial.REJOIN,
                     () -> trial.agent(survivor).command("status", "localhost").contains("was shut down"));
             trial.waitOutHold();
             leaving.host().link().restore();
@@ -395,7 +395,7 @@ class SwarmMatrixSoakTest {
                     engine.restart(trial.lab());
                     trial.agent(engine).awaitSwarmState("BROKEN", SwarmTrial.RAFT);
                     trial.followAdvice(engine);
-                    trial.cluster().awaitAllManagers(SwarmTrial.REUNION);
+                    trial.cluster().awaitAllManagers(SwarmTrial.REJOIN);
                     trial.assertForces(0);
                     trial.assertKept(engine);
                 });

@@ -74,8 +74,8 @@ class SwarmStatesTest {
     @Test
     void reportsNonSocketPathAsDown(Lab lab) throws IOException {
         Host a = lab.host("a");
-        Path folder = Files.createDirectory(a.directory().resolve("folder.sock"));
-        refusesToHeal(lab, a, "unix://" + folder, "docker-unavailable");
+        Path directory = Files.createDirectory(a.directory().resolve("folder.sock"));
+        refusesToHeal(lab, a, "unix://" + directory, "docker-unavailable");
     }
 
     @Test

@@ -28,7 +28,7 @@ final class SwarmTrial {
     /** Longer than the last host of a cold boot takes to start, but short enough for a test. */
     static final Duration BOOT_GRACE = Duration.ofSeconds(90);
     /** The time allowed for all managers to rejoin after their hosts have returned. */
-    static final Duration REUNION = Duration.ofMinutes(3);
+    static final Duration REJOIN = Duration.ofMinutes(3);
 
     private static final String SECOND_VIP = "10.77.0.101";
 
@@ -64,7 +64,7 @@ final class SwarmTrial {
     /** The steps and assertions of a trial. */
     @FunctionalInterface
     interface Scenario {
-        void tell(SwarmTrial trial) throws Exception;
+        void run(SwarmTrial trial) throws Exception;
     }
 
     private final Lab lab;
@@ -100,7 +100,7 @@ final class SwarmTrial {
                     : null;
         });
         if (setup.proxies()) {
-            cluster.engines().forEach(engine -> proxies.put(engine, EngineProxy.before(engine, lab)));
+            cluster.engines().forEach(engine -> proxies.put(engine, EngineProxy.inFrontOf(engine, lab)));
         }
         startAgents();
         this.client = setup.served() ? ServiceClient.start(cluster) : null;
@@ -111,14 +111,14 @@ final class SwarmTrial {
         SwarmTrial trial = new SwarmTrial(lab, setup);
         String result = "ok";
         try {
-            scenario.tell(trial);
+            scenario.run(trial);
             trial.assertServed();
             trial.assertNoNeedlessRestart();
         } catch (Throwable e) {
             result = "FAILED: " + String.valueOf(e.getMessage()).strip();
             throw e;
         } finally {
-            trial.note(name, result);
+            trial.report(name, result);
         }
     }
 
@@ -138,7 +138,7 @@ final class SwarmTrial {
         List<Dockerd> leaders = client == null ? List.of() : lastLeaders();
         if (client != null && leaders.size() == 1) {
             Instant since = Instant.now();
-            client.awaitAllManagers(leaders.getFirst(), REUNION);
+            client.awaitAllManagers(leaders.getFirst(), REJOIN);
             took("services", since);
         }
     }
@@ -160,11 +160,11 @@ final class SwarmTrial {
                 }));
     }
 
-    private void note(String name, String result) {
+    private void report(String name, String result) {
         if (System.getProperty(MatrixReport.PATH) == null) {
             return;
         }
-        String without = client == null ? "-" : client.without();
+        String without = client == null ? "-" : client.outageSummary();
         List<Dockerd> leaders = lastLeaders();
         MatrixReport.add(
                 cluster.managers().getFirst().version(),
@@ -176,7 +176,7 @@ final class SwarmTrial {
                         cluster.forceCalls(),
                         SwarmCluster.hosts(leaders).stream().map(Host::name).toList(),
                         leaders.isEmpty() ? 0 : SwarmCluster.reachableManagers(leaders.getFirst()),
-                        leaders.isEmpty() ? "nobody can tell" : kept(Contents.of(leaders.getFirst())),
+                        leaders.isEmpty() ? "unknown" : kept(Contents.of(leaders.getFirst())),
                         seconds,
                         without,
                         remarks));
@@ -298,7 +298,7 @@ final class SwarmTrial {
         String token = "";
         for (String step : steps) {
             Dockerd where =
-                    step.contains("   # on ") ? managersBut(List.of(engine)).getFirst() : engine;
+                    step.contains("   # on ") ? managersExcept(List.of(engine)).getFirst() : engine;
             String command = step.replaceFirst("#.*", "")
                     .strip()
                     .replace("TOKEN", token)
@@ -366,7 +366,7 @@ final class SwarmTrial {
     }
 
     /** Returns all managers except the given ones. */
-    List<Dockerd> managersBut(List<Dockerd> left) {
+    List<Dockerd> managersExcept(List<Dockerd> left) {
         return cluster.managers().stream()
                 .filter(engine -> !left.contains(engine))
                 .toList();
@@ -391,9 +391,9 @@ final class SwarmTrial {
     }
 
     /** Returns when an agent first logged a matching line after the given time, or empty if it has not. */
-    Optional<Instant> logged(Dockerd engine, Instant since, Predicate<String> fits) {
+    Optional<Instant> logged(Dockerd engine, Instant since, Predicate<String> matcher) {
         return agent(engine).process().lines().stream()
-                .filter(line -> !line.at().isBefore(since) && fits.test(line.text()))
+                .filter(line -> !line.at().isBefore(since) && matcher.test(line.text()))
                 .map(LabProcess.Line::at)
                 .findFirst();
     }
@@ -435,7 +435,7 @@ final class SwarmTrial {
 
     /** Waits until all managers follow one leader and no object is missing, and records how long that took. */
     void assertRecovered(Instant since) {
-        Dockerd leader = cluster.awaitAllManagers(REUNION.minus(Duration.between(since, Instant.now())));
+        Dockerd leader = cluster.awaitAllManagers(REJOIN.minus(Duration.between(since, Instant.now())));
         took("healthy", since);
         assertKept(leader);
     }

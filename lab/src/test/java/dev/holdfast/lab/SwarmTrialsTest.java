@@ -18,8 +18,8 @@ class SwarmTrialsTest {
     @Test
     void leavesLiveQuorumAlone(Lab lab) throws Exception {
         SwarmTrial.run("leader's engine killed, then another host deaf", lab, Setup.of(3), trial -> {
-            LeaderLoss.KILLED.tell(trial);
-            NetworkFault.DEAF.tell(trial);
+            LeaderLoss.KILLED.run(trial);
+            NetworkFault.DEAF.run(trial);
         });
     }
 
@@ -30,7 +30,7 @@ class SwarmTrialsTest {
             Dockerd only = trial.manager(2);
             trial.powerOff();
             trial.powerOn(List.of(only));
-            Await.until("the engine to be forced", trial.bootLimit(), () -> only.forceCalls() == 1);
+            Await.until("Docker to receive the force call", trial.bootLimit(), () -> only.forceCalls() == 1);
             trial.agent(only).close();
             trial.agent(only).restart();
             SwarmCluster.awaitLeader(List.of(only), Await.LIMIT);
@@ -44,9 +44,9 @@ class SwarmTrialsTest {
     @Test
     void doesNotForceIfForceCannotHelp(Lab lab) throws Exception {
         SwarmTrial.run("a lost node id, then a locked manager", lab, Setup.of(1), trial -> {
-            NoSwarmToHeal.ADDRESS_CHANGED.tell(trial);
-            NoSwarmToHeal.NODE_ID_LOST.tell(trial);
-            NoSwarmToHeal.LOCKED.tell(trial);
+            NoSwarmToHeal.ADDRESS_CHANGED.run(trial);
+            NoSwarmToHeal.NODE_ID_LOST.run(trial);
+            NoSwarmToHeal.LOCKED.run(trial);
             assertThat(trial.attempts()).as("force calls in the journals").isZero();
         });
     }

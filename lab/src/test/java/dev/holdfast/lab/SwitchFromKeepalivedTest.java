@@ -24,19 +24,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(1200)
 class SwitchFromKeepalivedTest {
     private static final Duration SOON = Duration.ofSeconds(90);
-    private static final Duration HEALED = Duration.ofMinutes(4);
+    private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(4);
     private static final String NOTIFY = "/etc/keepalived/notify.sh";
     private static final String HOOK_LOG = "/var/log/qube/kpld.log";
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static Path deb;
     private static Path root;
 
     @BeforeAll
     static void build() throws IOException {
-        deb = DebianPackageTest.build("1.0.0", folder);
+        deb = DebianPackageTest.build("1.0.0", directory);
         root = DebianRoot.of("trixie", "keepalived", "net-tools");
     }
 
@@ -69,10 +69,10 @@ class SwitchFromKeepalivedTest {
 
         lab.awaitSoleOwner(second.host(), Router.VIP, SOON);
         SwarmCluster.awaitLeader(List.of(second, third), SOON);
-        Await.holdsFor("no force", Duration.ofSeconds(30), () -> swarm.forceCalls() == 0);
+        Await.holdsFor("no forced recovery", Duration.ofSeconds(30), () -> swarm.forceCalls() == 0);
         first.host().link().plug();
-        swarm.awaitAllManagers(HEALED);
-        lab.awaitSoleOwner(first.host(), Router.VIP, HEALED);
+        swarm.awaitAllManagers(RECOVERY_LIMIT);
+        lab.awaitSoleOwner(first.host(), Router.VIP, RECOVERY_LIMIT);
         assertThat(swarm.forceCalls()).isZero();
 
         // Holdfast postpones a recovery while all services are running, so start one on the hosts that will be lost.
@@ -88,7 +88,7 @@ class SwitchFromKeepalivedTest {
 
         lab.awaitSoleOwner(third.host(), Router.VIP, SOON);
         try {
-            Await.until("app to run on the last host", HEALED, () -> runsApp(third) && Swarm.leads(third));
+            Await.until("app to run on the last host", RECOVERY_LIMIT, () -> runsApp(third) && Swarm.leads(third));
         } catch (LabException e) {
             throw new LabException(
                     hosts.getLast().run("holdfast", "status", "localhost").out(), e);
@@ -134,7 +134,7 @@ class SwitchFromKeepalivedTest {
                 .doesNotContain("Entering FAULT");
 
         engine.stop();
-        Await.until("the address to leave", SOON, () -> !host.host().holds(Router.VIP));
+        Await.until("the VIP to leave", SOON, () -> !host.host().holds(Router.VIP));
     }
 
     private static boolean runsApp(Dockerd engine) {
@@ -171,12 +171,12 @@ class SwitchFromKeepalivedTest {
     /** Installs the package and returns what init said. script(1) gives it a terminal. */
     private static String init(Debian host) throws IOException {
         DebianPackageTest.install(host, deb);
-        String said = host.run("sh", "-c", "printf '\\n\\n' | script -qec 'holdfast init' /dev/null")
+        String output = host.run("sh", "-c", "printf '\\n\\n' | script -qec 'holdfast init' /dev/null")
                 .orThrow()
                 .out();
-        assertThat(host.property("keepalived", "UnitFileState")).as(said).isEqualTo("disabled");
+        assertThat(host.property("keepalived", "UnitFileState")).as(output).isEqualTo("disabled");
         assertThat(host.property("keepalived", "ActiveState")).isEqualTo("inactive");
         assertThat(host.property("holdfast", "ActiveState")).isEqualTo("active");
-        return said;
+        return output;
     }
 }

@@ -23,7 +23,7 @@ final class TinyDisk {
      */
     static LaunchOptions around(Host host) {
         String mounts = AgentProcess.directories(host).stream()
-                .map(folder -> "mkdir -p %s && mount -t tmpfs -o size=256k tmpfs %s && ".formatted(folder, folder))
+                .map(directory -> "mkdir -p %s && mount -t tmpfs -o size=256k tmpfs %s && ".formatted(directory, directory))
                 .collect(Collectors.joining());
         return new LaunchOptions(
                 List.of("unshare", "--mount", "--propagation", "private", "sh", "-c", mounts + "exec \"$@\"", "sh"),
@@ -37,8 +37,8 @@ final class TinyDisk {
 
     /** Fills both file systems. */
     static void fill(AgentProcess agent) {
-        for (Path folder : AgentProcess.directories(agent.host())) {
-            try (OutputStream out = Files.newOutputStream(seenBy(agent, folder.resolve(FILLER)))) {
+        for (Path directory : AgentProcess.directories(agent.host())) {
+            try (OutputStream out = Files.newOutputStream(seenBy(agent, directory.resolve(FILLER)))) {
                 byte[] page = new byte[PAGE];
                 while (true) {
                     out.write(page);
@@ -54,8 +54,8 @@ final class TinyDisk {
     /** Undoes {@link #fill}. */
     static void free(AgentProcess agent) {
         try {
-            for (Path folder : AgentProcess.directories(agent.host())) {
-                Files.delete(seenBy(agent, folder.resolve(FILLER)));
+            for (Path directory : AgentProcess.directories(agent.host())) {
+                Files.delete(seenBy(agent, directory.resolve(FILLER)));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

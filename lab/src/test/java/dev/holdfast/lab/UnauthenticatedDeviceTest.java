@@ -57,7 +57,7 @@ class UnauthenticatedDeviceTest {
 
             trial.manager(1).host().link().cut();
 
-            SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.REUNION);
+            SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.REJOIN);
             trial.assertForces(1);
             assertNoWord(trial.agent(survivor));
         });
@@ -75,7 +75,7 @@ class UnauthenticatedDeviceTest {
 
         swarm.managers().getFirst().host().link().cut();
 
-        SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.REUNION);
+        SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.REJOIN);
         assertThat(swarm.forceCalls()).isOne();
     }
 
@@ -111,7 +111,7 @@ class UnauthenticatedDeviceTest {
                 assertThat(agent.httpStatus("/api/v1/" + path)).isEqualTo(404);
             }
             Await.until(
-                    "its adverts and its certificate to be rejected",
+                    "its advertisements and its certificate to be rejected",
                     SwarmTrial.RAFT,
                     () -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_missing") > 0
                             && agent.status().at("/peers/refused/wrong-token").asInt() > 0);

@@ -22,7 +22,7 @@ class ViewsAgreeTest {
             Pattern.compile("(?m)^(?:error|warning|  also): .* \\[([a-z-]+)(?:, reported by \\w+)?]$");
 
     /** Waits until all three views of the first agent show exactly these problems. */
-    private static void assertAllViewsSay(List<AgentProcess> agents, String... problems) {
+    private static void assertAllViewsReport(List<AgentProcess> agents, String... problems) {
         AgentProcess asked = agents.getFirst();
         Set<String> expected = Set.of(problems);
         Await.untilEqual(
@@ -56,22 +56,22 @@ class ViewsAgreeTest {
         Host hostA = lab.host("a");
         Host hostB = lab.host("b");
         AgentProcess b = AgentProcess.start(hostB, config(hostB, 100, "priorities { a = 200, b = 100 }"));
-        assertAllViewsSay(List.of(b), "host-not-joined", "no-failover-target");
+        assertAllViewsReport(List.of(b), "host-not-joined", "no-failover-target");
 
         AgentProcess a = AgentProcess.start(hostA, config(hostA, 200, ""));
-        assertAllViewsSay(List.of(b, a));
+        assertAllViewsReport(List.of(b, a));
 
         a.reload(config(hostA, 200, "track.scripts = [{ name = broken, weight = -20 }]"));
-        assertAllViewsSay(List.of(b, a), "weight-too-small");
+        assertAllViewsReport(List.of(b, a), "weight-too-small");
         assertThat(a.tryCommand("check", hostA.directory().resolve("holdfast.conf").toString())
                         .err())
                 .contains("A failed health check can never cause a failover of " + Router.VIP);
 
         a.reload(config(hostA, 200, "track.scripts = [broken]"));
-        assertAllViewsSay(List.of(b, a), "instance-fault", "no-failover-target");
+        assertAllViewsReport(List.of(b, a), "instance-fault", "no-failover-target");
 
         a.reload(config(hostA, 200, "virtual-router-id = 52"));
-        assertAllViewsSay(List.of(b, a), "two-masters", "vip-conflict");
+        assertAllViewsReport(List.of(b, a), "two-masters", "vip-conflict");
     }
 
     @Test
@@ -108,19 +108,19 @@ class ViewsAgreeTest {
                     trial.managers().reversed().stream().map(trial::agent).toList();
             AgentProcess last = agents.getFirst();
             trial.configure(trial.manager(3), "heal.hold = 1h");
-            assertAllViewsSay(agents);
+            assertAllViewsReport(agents);
 
             trial.manager(1).host().link().cut();
-            assertAllViewsSay(agents.subList(0, 2), "host-unreachable", "no-fault-tolerance", "node-down");
+            assertAllViewsReport(agents.subList(0, 2), "host-unreachable", "no-fault-tolerance", "node-down");
 
             trial.manager(2).host().link().cut();
             last.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
-            assertAllViewsSay(List.of(last), "host-unreachable", "no-failover-target", "swarm-no-leader");
+            assertAllViewsReport(List.of(last), "host-unreachable", "no-failover-target", "swarm-no-leader");
 
             trial.cluster().gateway().link().cut();
             trial.configure(trial.manager(3), "");
             last.awaitRefusal("witness-unreachable", SwarmTrial.RAFT);
-            assertAllViewsSay(
+            assertAllViewsReport(
                     List.of(last), "host-unreachable", "no-failover-target", "swarm-no-leader", "recovery-blocked");
             assertThat(last.command("status"))
                     .contains("m3 is isolated from the network", "It cannot reach m1 and m2", "witness")

@@ -34,9 +34,9 @@ class WhatIfOnHostsTest {
         return new ArrayList<>(shuffled.subList(0, count));
     }
 
-    private static void awaitHolders(Lab lab, JsonNode forecast, List<Host> lost) {
+    private static void awaitOwners(Lab lab, JsonNode forecast, List<Host> lost) {
         Await.untilEqual(
-                "the holders of " + forecast,
+                "the owners of " + forecast,
                 LIMIT,
                 () -> lab.ownersOf(Router.VIP).stream()
                         .filter(host -> !lost.contains(host))
@@ -49,7 +49,7 @@ class WhatIfOnHostsTest {
     }
 
     @Test
-    void predictsNextHolder(Lab lab) {
+    void predictsNextOwner(Lab lab) {
         Random random = new Random(1);
         List<Host> hosts = Stream.of("a", "b", "c", "d").map(lab::host).toList();
         List<Host> ranked = some(hosts, hosts.size(), random);
@@ -73,7 +73,7 @@ class WhatIfOnHostsTest {
             JsonNode forecast = whatIf(agents.getFirst(), lost);
 
             lost.forEach(host -> host.link().cut());
-            awaitHolders(lab, forecast, lost);
+            awaitOwners(lab, forecast, lost);
             lost.forEach(host -> host.link().restore());
         }
     }
@@ -111,13 +111,13 @@ class WhatIfOnHostsTest {
 
             lost.forEach(host -> host.link().cut());
 
-            awaitHolders(lab, forecast, lost);
+            awaitOwners(lab, forecast, lost);
             AgentProcess master = trial.agent(left.getFirst());
             String plan = forecast.at("/healing/plan").asText();
             switch (plan) {
-                case "force" -> Await.until("the force", SwarmTrial.REUNION, () -> master.forceCalls() > 0);
+                case "force" -> Await.until("the forced recovery", SwarmTrial.REJOIN, () -> master.forceCalls() > 0);
                 case "refuse" ->
-                    master.awaitRefusal(forecast.at("/healing/reason").asText(), SwarmTrial.REUNION);
+                    master.awaitRefusal(forecast.at("/healing/reason").asText(), SwarmTrial.REJOIN);
                 default -> SwarmCluster.awaitLeader(left, SwarmTrial.RAFT);
             }
             Set<String> stopped = forecast.path("services")
@@ -129,7 +129,7 @@ class WhatIfOnHostsTest {
                     .filter(name -> !runs(name, left))
                     .collect(Collectors.toSet());
             trial.waitOutHold();
-            Await.untilEqual("services without a task", SwarmTrial.REUNION, withoutTask, stopped);
+            Await.untilEqual("services without a task", SwarmTrial.REJOIN, withoutTask, stopped);
             trial.assertForces(plan.equals("force") ? 1 : 0);
         });
     }

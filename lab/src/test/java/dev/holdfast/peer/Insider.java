@@ -26,7 +26,7 @@ public final class Insider {
     }
 
     /** Performs the TLS handshake on the socket, and throws if the agent rejects it. */
-    public SSLSocket shakeHands(Socket socket, InetSocketAddress address) throws IOException {
+    public SSLSocket handshake(Socket socket, InetSocketAddress address) throws IOException {
         SSLSocket tls = (SSLSocket) identity.context()
                 .getSocketFactory()
                 .createSocket(socket, address.getAddress().getHostAddress(), address.getPort(), true);
@@ -37,7 +37,7 @@ public final class Insider {
     }
 
     /** Sends a message without validating it. */
-    public static void say(SSLSocket tls, String message) throws IOException {
+    public static void send(SSLSocket tls, String message) throws IOException {
         byte[] text = message.getBytes(StandardCharsets.UTF_8);
         DataOutputStream out = new DataOutputStream(new java.io.BufferedOutputStream(tls.getOutputStream(), 1 << 17));
         out.writeInt(4 + text.length);

@@ -42,7 +42,7 @@ class GoalTest {
 
     @ParameterizedTest
     @MethodSource("cases")
-    void judgesResultAgainstGoal(Goal goal, OptionalDouble ours, OptionalDouble theirs, Verdict expected) {
+    void evaluatesResultAgainstGoal(Goal goal, OptionalDouble ours, OptionalDouble theirs, Verdict expected) {
         assertThat(goal.evaluate(ours, theirs)).isEqualTo(expected);
     }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class OptionsTest {
     @Test
-    void defaultsToAllFiguresInFull() {
+    void defaultsToFullRunOfAllBenchmarks() {
         Options options = Options.parse(List.of("vrrp"));
         assertThat(options).isEqualTo(new Options(Suite.VRRP, false, Optional.empty(), List.of()));
         assertThat(Suite.VRRP.benchmarks()).allMatch(options::wants);
@@ -47,7 +47,7 @@ class OptionsTest {
 
     @ParameterizedTest
     @EnumSource
-    void figuresAndMetricsHaveUniqueKeys(Suite suite) {
+    void benchmarksAndMetricsHaveUniqueKeys(Suite suite) {
         assertThat(suite.benchmarks()).extracting(Benchmark::key).doesNotHaveDuplicates();
         assertThat(suite.benchmarks())
                 .allSatisfy(benchmark ->

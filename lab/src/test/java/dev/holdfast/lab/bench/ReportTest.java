@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class ReportTest {
     /** A benchmark that is never run, because the test supplies its readings. */
-    private record GivenFigure() implements Benchmark {
+    private record GivenBenchmark() implements Benchmark {
         @Override
         public String key() {
             return "given";
@@ -43,7 +43,7 @@ class ReportTest {
             1.5,
             Map.of(Contender.HOLDFAST, "1.0.0", Contender.KEEPALIVED, "2.2.7"),
             List.of(new Result(
-                    new GivenFigure(),
+                    new GivenBenchmark(),
                     Map.of(
                             Contender.HOLDFAST,
                             Map.of(

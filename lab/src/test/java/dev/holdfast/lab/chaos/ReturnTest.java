@@ -67,14 +67,14 @@ class ReturnTest {
     }
 
     /** Depending on what else is due, the sentence is the title or a line of the text. */
-    private static void awaitMessage(ChaosCluster cluster, boolean mustBeUrgent, String regex) {
+    private static void awaitMessage(ChaosCluster cluster, boolean mustBeCritical, String regex) {
         Pattern pattern = Pattern.compile(regex);
         Await.until(
                 "the message " + regex,
                 Await.LIMIT,
                 () -> cluster.messages.stream()
                         .map(ChaosCluster.Delivery::message)
-                        .anyMatch(message -> (message.critical() || !mustBeUrgent)
+                        .anyMatch(message -> (message.critical() || !mustBeCritical)
                                 && pattern.asPredicate().test(message.title() + message.text())));
     }
 }

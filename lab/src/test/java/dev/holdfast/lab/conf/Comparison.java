@@ -19,12 +19,12 @@ import java.util.stream.Collectors;
 final class Comparison {
     private static final String NOTHING = "-";
 
-    private final Path folder;
+    private final Path directory;
     private final KeepalivedReader keepalived;
 
-    Comparison(Path folder, List<String> moreInterfaces) {
-        this.folder = folder;
-        keepalived = new KeepalivedReader(folder, moreInterfaces);
+    Comparison(Path directory, List<String> moreInterfaces) {
+        this.directory = directory;
+        keepalived = new KeepalivedReader(directory, moreInterfaces);
     }
 
     /** Returns the reason why keepalived rejects a file, or empty if it accepts the file. */
@@ -83,18 +83,18 @@ final class Comparison {
     }
 
     private Path write(String text) {
-        try (DirectoryStream<Path> stale = Files.newDirectoryStream(folder, "*.inc")) {
+        try (DirectoryStream<Path> stale = Files.newDirectoryStream(directory, "*.inc")) {
             for (Path file : stale) {
                 Files.delete(file);
             }
             String[] files = text.split("(?m)^" + RandomConf.FILE + "(?=\\w+\\.inc\\R)", -1);
             for (int i = 1; i < files.length; i++) {
                 String[] nameAndText = files[i].split("\\R", 2);
-                Files.writeString(folder.resolve(nameAndText[0]), nameAndText[1]);
+                Files.writeString(directory.resolve(nameAndText[0]), nameAndText[1]);
             }
-            return Files.writeString(folder.resolve("keepalived.conf"), files[0]);
+            return Files.writeString(directory.resolve("keepalived.conf"), files[0]);
         } catch (IOException e) {
-            throw new LabException("cannot write into " + folder, e);
+            throw new LabException("cannot write into " + directory, e);
         }
     }
 

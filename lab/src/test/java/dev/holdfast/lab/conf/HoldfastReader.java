@@ -53,7 +53,7 @@ final class HoldfastReader {
         for (GroupConfig group : config.groups()) {
             String name = "group " + group.name() + ": ";
             settings.put(name + "members", sorted(group.members()));
-            followed(group.track(), group.hooks()).forEach((key, value) -> settings.put(name + key, value));
+            trackersAndHooks(group.track(), group.hooks()).forEach((key, value) -> settings.put(name + key, value));
         }
         Set<String> tracked = Stream.concat(
                         config.instances().stream().map(InstanceConfig::track),
@@ -72,7 +72,7 @@ final class HoldfastReader {
 
     private static Map<String, String> instance(InstanceConfig config) {
         InstanceSpec spec = config.spec();
-        Map<String, String> all = new HashMap<>(followed(config.track(), config.hooks()));
+        Map<String, String> all = new HashMap<>(trackersAndHooks(config.track(), config.hooks()));
         all.put("version", spec.version().name().substring(1));
         all.put("interface", spec.interfaceName());
         all.put("virtual router id", String.valueOf(spec.virtualRouterId()));
@@ -132,7 +132,7 @@ final class HoldfastReader {
         return all;
     }
 
-    private static Map<String, String> followed(TrackConfig track, NotifyConfig hooks) {
+    private static Map<String, String> trackersAndHooks(TrackConfig track, NotifyConfig hooks) {
         return Map.of(
                 "tracked interfaces", tracked(track, TrackerKind.INTERFACE),
                 "tracked scripts", tracked(track, TrackerKind.SCRIPT),

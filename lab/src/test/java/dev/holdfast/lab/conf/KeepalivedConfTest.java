@@ -23,28 +23,28 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("e2e")
 class KeepalivedConfTest {
-    private static final String FOLDER = "holdfast.keepalived.folder";
+    private static final String DIRECTORY = "holdfast.keepalived.folder";
     private static final long FIRST = Long.getLong("holdfast.simulation.seed", 1);
     private static final int COUNT = Integer.getInteger("holdfast.simulation.schedules", 25);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private Comparison comparison;
 
     @BeforeEach
     void prepare() {
-        comparison = new Comparison(folder, List.of());
+        comparison = new Comparison(directory, List.of());
     }
 
-    static List<Path> habits() throws IOException {
+    static List<Path> typicalFiles() throws IOException {
         try (Stream<Path> files = Files.list(Path.of("src/test/resources/keepalived.conf"))) {
             return files.sorted().toList();
         }
     }
 
     @ParameterizedTest
-    @MethodSource("habits")
+    @MethodSource("typicalFiles")
     void readsTypicalFilesLikeKeepalived(Path file) throws IOException {
         String text = Files.readString(file);
         assertThat(comparison.keepalivedRefusal(text)).isEmpty();
@@ -52,7 +52,7 @@ class KeepalivedConfTest {
     }
 
     static List<Path> foreign() throws IOException {
-        try (Stream<Path> files = Files.list(Path.of(System.getProperty(FOLDER)))) {
+        try (Stream<Path> files = Files.list(Path.of(System.getProperty(DIRECTORY)))) {
             return files.filter(Files::isRegularFile).sorted().toList();
         }
     }
@@ -60,10 +60,10 @@ class KeepalivedConfTest {
     /** Compares the files in a directory of your choice. Files that keepalived rejects are reported as skipped. */
     @ParameterizedTest
     @MethodSource("foreign")
-    @EnabledIfSystemProperty(named = FOLDER, matches = ".+")
-    void readsFolderOfFilesLikeKeepalived(Path file) throws IOException {
+    @EnabledIfSystemProperty(named = DIRECTORY, matches = ".+")
+    void readsDirectoryOfFilesLikeKeepalived(Path file) throws IOException {
         String text = ForeignConf.withStubs(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
-        Comparison onItsHost = new Comparison(folder, ForeignConf.interfaces(text));
+        Comparison onItsHost = new Comparison(directory, ForeignConf.interfaces(text));
         assumeThat(onItsHost.keepalivedRefusal(text)).isEmpty();
         assertThat(onItsHost.of(text)).as("%s", file).isEmpty();
     }

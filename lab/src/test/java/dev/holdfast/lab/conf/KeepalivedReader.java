@@ -47,7 +47,7 @@ final class KeepalivedReader {
     private static final String SCRIPT = " VRRP Script = ";
     private static final String GROUP = " VRRP Sync Group = ";
 
-    private final Path folder;
+    private final Path directory;
     private final List<String> command;
 
     /**
@@ -56,11 +56,11 @@ final class KeepalivedReader {
      * @param directory a writable directory for keepalived, to which the root file system is read-only
      * @param more the interfaces to create in addition to {@link #INTERFACES}
      */
-    KeepalivedReader(Path folder, List<String> more) {
-        this.folder = folder;
+    KeepalivedReader(Path directory, List<String> more) {
+        this.directory = directory;
         command = new ArrayList<>(List.of(
                 "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", START, "keepalived"));
-        command.addAll(Keepalived.command(folder, "read"));
+        command.addAll(Keepalived.command(directory, "read"));
         command.addAll(List.of("--dump-conf", "--config-id=" + CONFIG_ID));
         StringBuilder links = new StringBuilder("link set lo up\n");
         for (int i = 0; i < INTERFACES.size(); i += 2) {
@@ -74,9 +74,9 @@ final class KeepalivedReader {
                 .filter(name -> !INTERFACES.contains(name))
                 .forEach(name -> links.append("link add name %s up type veth\n".formatted(name)));
         try {
-            Files.writeString(folder.resolve("links"), links);
+            Files.writeString(directory.resolve("links"), links);
         } catch (IOException e) {
-            throw new LabException("cannot write into " + folder, e);
+            throw new LabException("cannot write into " + directory, e);
         }
     }
 
@@ -84,8 +84,8 @@ final class KeepalivedReader {
         List<String> full = new ArrayList<>(command);
         full.add("--use-file=" + conf);
         ProcessBuilder builder =
-                new ProcessBuilder(full).directory(folder.toFile()).redirectErrorStream(true);
-        builder.environment().put("TMPDIR", folder.toString());
+                new ProcessBuilder(full).directory(directory.toFile()).redirectErrorStream(true);
+        builder.environment().put("TMPDIR", directory.toString());
         List<String> log = new ArrayList<>();
         try {
             Process process = builder.start();
@@ -170,7 +170,7 @@ final class KeepalivedReader {
         } else if (title.startsWith(GROUP)) {
             String name = "group " + title.substring(GROUP.length()).replaceFirst(", \\w+$", "") + ": ";
             settings.put(name + "members", sorted(block.items("VRRP member instances")));
-            followed(block).forEach((key, value) -> settings.put(name + key, value));
+            trackersAndHooks(block).forEach((key, value) -> settings.put(name + key, value));
         } else if (title.startsWith(SCRIPT)) {
             // A script that no instance tracks has no effect.
             if (!block.items("VRRP instances").isEmpty()
@@ -182,7 +182,7 @@ final class KeepalivedReader {
     }
 
     private static Map<String, String> instance(Block block, boolean peersOnly) {
-        Map<String, String> all = new HashMap<>(followed(block));
+        Map<String, String> all = new HashMap<>(trackersAndHooks(block));
         boolean unicast = block.items("Flags").stream().anyMatch(flag -> flag.startsWith("Using unicast"));
         all.put("version", block.value("VRRP Version"));
         all.put("interface", block.value("Interface").replaceFirst(".* on ([^,]+).*", "$1"));
@@ -269,7 +269,7 @@ final class KeepalivedReader {
     }
 
     /** Returns the trackers and hooks, which both instances and groups have. */
-    private static Map<String, String> followed(Block block) {
+    private static Map<String, String> trackersAndHooks(Block block) {
         Map<String, String> all = new HashMap<>();
         all.put("tracked interfaces", sorted(block.items("Tracked interfaces")));
         all.put("tracked scripts", sorted(block.items("Tracked scripts")));
@@ -329,20 +329,20 @@ final class KeepalivedReader {
         String text = line.replaceFirst("^(prepend|append|add) ", "")
                 .replaceAll(" (proto \\d+|no_track)\\b", "")
                 .replaceAll(" via inet6? ", " via ");
-        return inOrder(text, VirtualRoute::parse);
+        return normalize(text, VirtualRoute::parse);
     }
 
     private static String rule(String logged) {
         String line = Pattern.compile("(?<=from |to )\\S+/\\d+")
                 .matcher(logged)
                 .replaceAll(prefix -> VipAddress.parse(prefix.group()).network().toString());
-        return inOrder(
+        return normalize(
                 line.replaceAll(" (protocol \\d+|tos 0x0|no_track)\\b", "").replace("from all ", ""),
                 VirtualRule::parse);
     }
 
     /** Normalizes a route or rule to Holdfast's format, or returns it unchanged if Holdfast cannot parse it. */
-    private static String inOrder(String text, Function<String, Object> parse) {
+    private static String normalize(String text, Function<String, Object> parse) {
         try {
             return parse.apply(text).toString();
         } catch (IllegalArgumentException e) {

@@ -30,7 +30,7 @@ final class KnownDifferences {
                     "a last advertisement to a MASTER with a higher priority is harmless"),
             new Known(
                     "tracked interfaces",
-                    KnownDifferences::countsAllTheSame,
+                    KnownDifferences::differsOnlyInWeights,
                     "keepalived logs that it ignores such a weight in a sync group, but applies it"),
             new Known(
                     "hook .*",
@@ -99,7 +99,7 @@ final class KnownDifferences {
     }
 
     /** Returns whether both programs track the same interfaces, and only differ where Holdfast applies a weight. */
-    private static boolean countsAllTheSame(Difference difference, String text) {
+    private static boolean differsOnlyInWeights(Difference difference, String text) {
         Set<String> theirs = difference.keepalived().lines().collect(Collectors.toSet());
         return (text.contains("vrrp_sync_group") || text.contains("255") || text.contains("MASTER"))
                 && difference.holdfast().lines().allMatch(line -> theirs.contains(line) || !line.endsWith(" weight 0"))

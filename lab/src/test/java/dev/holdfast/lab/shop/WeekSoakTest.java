@@ -98,7 +98,7 @@ class WeekSoakTest {
     private AddressWatch dns;
 
     @Test
-    void losesNoWriteAndKeepsAddressesWithTheirServices(Lab lab) {
+    void losesNoWriteAndKeepsVipsWithTheirServices(Lab lab) {
         setUp(lab);
 
         event("pin --all", this::pinAll);
@@ -112,9 +112,9 @@ class WeekSoakTest {
                             "service", "update", "--quiet", "--force", "--no-resolve-image", "home_" + service));
         }
         event("deploy with the printed lines", this::deployWithPins);
-        Host holder = lab.ownersOf(AgentCluster.VIP).getFirst();
+        Host owner = lab.ownersOf(AgentCluster.VIP).getFirst();
         softly.assertThatThrownBy(() ->
-                        holder.exec(AgentProcess.executable().toString(), "maintenance", "on", "--run-dir", "run"))
+                        owner.exec(AgentProcess.executable().toString(), "maintenance", "on", "--run-dir", "run"))
                 .as("maintenance of the proxy's only host")
                 .hasMessageContaining("no-failover-target");
         event("maintenance", () -> maintain(homesOf(Store.POSTGRES).getFirst()));

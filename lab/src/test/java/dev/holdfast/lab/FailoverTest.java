@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
-class TakeOverTest {
+class FailoverTest {
     private static final int HIGH = 200;
     private static final int LOW = 100;
     /** The allowance for scheduling delays and for recording an event, on a busy machine. */
@@ -58,7 +58,7 @@ class TakeOverTest {
 
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Await.until(
-                "the first advert of a", LIMIT, () -> sniffer.lastAdvertOf(a).isPresent());
+                "the first advertisement from a", LIMIT, () -> sniffer.lastAdvertOf(a).isPresent());
         assertThat(client.succeeds("ping", "-c1", "-W2", Router.VIP)).isTrue();
         assertThat(client.neighbor(Router.VIP)).contains(a.mac());
         // With unicast, the advertisements of b only reach the wire if b has resolved a's address before the cut.
@@ -74,11 +74,11 @@ class TakeOverTest {
 
         // Once the sniffer has recorded b's first advertisement, it has recorded all earlier packets too.
         Await.until(
-                "the first advert of b", LIMIT, () -> sniffer.lastAdvertOf(b).isPresent());
+                "the first advertisement from b", LIMIT, () -> sniffer.lastAdvertOf(b).isPresent());
         Instant lastHeard = sniffer.lastAdvertOf(a).orElseThrow().at();
         Duration masterDown = Duration.ofMillis(mode.masterDownMillis(LOW));
         assertThat(Duration.between(lastHeard, taken))
-                .as("from the last advert heard to the failover")
+                .as("from the last advertisement heard to the failover")
                 .isBetween(masterDown.minusMillis(20), masterDown.plus(NOISE));
         assertThat(lab.ownersOf(Router.VIP)).as("a is cut off and cannot know").containsExactly(a, b);
 
@@ -121,12 +121,12 @@ class TakeOverTest {
         Random random = new Random(1);
         for (int round = 0; round < 6; round++) {
             a.link().cut();
-            Await.until("answers of b", LIMIT, () -> probe.currentResponder().equals(Optional.of("b")));
+            Await.until("answers from b", LIMIT, () -> probe.currentResponder().equals(Optional.of("b")));
             // Both sides advertise every 100 ms, so a random delay varies whose advertisement gets through first.
             Duration anyPhase = Duration.ofMillis(100 + random.nextInt(100));
-            Await.holdsFor("b holds the address", anyPhase, () -> b.holds(Router.VIP));
+            Await.holdsFor("b owns the VIP", anyPhase, () -> b.holds(Router.VIP));
             Instant restored = a.link().restore();
-            Await.until("answers of a", LIMIT, () -> probe.currentResponder().equals(Optional.of("a")));
+            Await.until("answers from a", LIMIT, () -> probe.currentResponder().equals(Optional.of("a")));
             // Without a gratuitous ARP, the client would keep sending to the old host for more than 5 s.
             assertThat(probe.longestGapSince(restored).length())
                     .as("round %d: the outage after the repair", round)

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EndToEnd
 @Tag("soak")
-class ScriptRightsTest {
+class ScriptPrivilegesTest {
     private static final Duration SOON = Duration.ofSeconds(40);
 
     /**
@@ -170,11 +170,11 @@ class ScriptRightsTest {
             """.formatted(Router.VIP);
 
     @Test
-    void checksAndHooksHaveSameRightsAsUnderKeepalived(Lab lab, @TempDir Path folder) throws IOException {
+    void checksAndHooksHaveSamePrivilegesAsUnderKeepalived(Lab lab, @TempDir Path directory) throws IOException {
         List<String> theirs = results(boot(lab, "a", "keepalived"), "keepalived");
 
         Debian debian = boot(lab, "b", "holdfast");
-        DebianPackageTest.install(debian, DebianPackageTest.build("1.0.0", folder));
+        DebianPackageTest.install(debian, DebianPackageTest.build("1.0.0", directory));
         debian.write("/etc/holdfast/holdfast.conf", CONF);
         List<String> ours = results(debian, "holdfast");
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  */
 @EndToEnd
 @Tag("soak")
-class AddressFollowsProxyTest {
+class VipFollowsProxyTest {
     private static final Duration SOON = Duration.ofMinutes(2);
     private static final Duration PROMPTLY = Duration.ofSeconds(5);
 
@@ -49,7 +49,7 @@ class AddressFollowsProxyTest {
         Await.until(url, limit, () -> cluster.gateway().succeeds("curl", "-s", "-m", "0.5", "--noproxy", "*", url));
     }
 
-    private void assertNoWarningAboutTheAddress() {
+    private void assertNoVipWarning() {
         assertThat(agents.getFirst().cluster().toString())
                 .doesNotContain(
                         "weight-too-small",
@@ -61,15 +61,15 @@ class AddressFollowsProxyTest {
     }
 
     @Test
-    void returnsAddressToOnlyProxy(Lab lab) {
+    void returnsVipToOnlyProxy(Lab lab) {
         start(lab);
         Dockerd edge = cluster.engines().getLast();
         AgentProcess agent = agents.getLast();
         deployOn(edge, "proxy", 80);
         awaitPort(VIP, 80, PROMPTLY);
         deployOn(manager, "dns", 53, "--mode=global");
-        Await.holdsFor("the address stays", WATCH, () -> edge.host().holds(VIP));
-        assertNoWarningAboutTheAddress();
+        Await.holdsFor("the VIP stays", WATCH, () -> edge.host().holds(VIP));
+        assertNoVipWarning();
 
         agent.terminate();
         agent.restart();
@@ -77,7 +77,7 @@ class AddressFollowsProxyTest {
         awaitPort(VIP, 80, PROMPTLY);
 
         edge.stop();
-        Await.until("the address to leave", SOON, () -> !edge.host().holds(VIP));
+        Await.until("the VIP to leave", SOON, () -> !edge.host().holds(VIP));
         edge.relaunch(lab);
         awaitPort(edge.host().address(), 80, SOON);
         awaitPort(VIP, 80, PROMPTLY);
@@ -97,22 +97,22 @@ class AddressFollowsProxyTest {
     }
 
     @Test
-    void sharesAddressBetweenPerHostServices(Lab lab) {
+    void sharesVipBetweenPerHostServices(Lab lab) {
         start(lab);
         Dockerd second = cluster.engines().getLast();
         agents.getFirst().command("address", "allow", ADDRESS);
         deployOn(manager, "dns1", 53, "--container-label=holdfast.address=" + ADDRESS);
         lab.awaitSoleOwner(manager.host(), ADDRESS, SOON);
         deployOn(second, "dns2", 53, "--container-label=holdfast.address=" + ADDRESS);
-        Await.holdsFor("the address stays", WATCH, () -> manager.host().holds(ADDRESS));
-        assertNoWarningAboutTheAddress();
+        Await.holdsFor("the VIP stays", WATCH, () -> manager.host().holds(ADDRESS));
+        assertNoVipWarning();
 
         manager.host().link().unplug();
         awaitPort(ADDRESS, 53, PROMPTLY);
     }
 
     @Test
-    void rollingUpdateOfUnlabelledProxyLeavesNoGap(Lab lab) {
+    void rollingUpdateOfUnlabeledProxyLeavesNoGap(Lab lab) {
         start(lab);
         List<String> options = new ArrayList<>(Swarm.AT_PORT_80_OF_EACH_HOST);
         options.addAll(List.of("--network=backend", "--update-delay=5s", "--stop-signal=KILL"));
@@ -123,6 +123,6 @@ class AddressFollowsProxyTest {
             ShortRequests.Tally tally = client.during(() -> Swarm.update(manager, "proxy", SOON));
             assertThat(tally.longestGap()).isLessThan(Duration.ofSeconds(1));
         }
-        assertNoWarningAboutTheAddress();
+        assertNoVipWarning();
     }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Reproduces setups from public bug reports, on two hosts with the configuration that init and join write. */
 @EndToEnd
 @Tag("soak")
-class AddressCasesTest {
+class VipCasesTest {
     private static final Duration SOON = Duration.ofSeconds(90);
     /** This is well below the 30 s until Docker's first health check. */
     private static final Duration PROMPTLY = Duration.ofSeconds(8);
@@ -83,14 +83,14 @@ class AddressCasesTest {
     }
 
     @Test
-    void runningContainerHoldsAddressWhileNoneIsHealthy(Lab lab) throws IOException {
+    void runningContainerOwnsVipWhileNoneIsHealthy(Lab lab) throws IOException {
         startForDns(lab);
         up(a, file("check_broken_everywhere"));
         up(b, file("check_broken_everywhere"));
         awaitBothReady();
         List.of(a, b).forEach(engine -> compose(engine, "exec -T dns busybox sh -c 'mkdir -p /tmp; touch /tmp/sick'"));
         awaitStatus("The health check of dns is failing on every host");
-        Await.holdsFor("the address answers", PROMPTLY, this::resolves);
+        Await.holdsFor("the VIP answers", PROMPTLY, this::resolves);
 
         up(a, file("both_recreated"));
         up(b, file("both_recreated"));
@@ -100,7 +100,7 @@ class AddressCasesTest {
     }
 
     @Test
-    void keepsAddressOnShortFreezeAndReturningCable(Lab lab) throws IOException {
+    void keepsVipOnShortFreezeAndReturningCable(Lab lab) throws IOException {
         startForDns(lab);
         up(a, file("short_freeze"));
         lab.awaitSoleOwner(a.host(), ADDRESS, SOON);
@@ -114,7 +114,7 @@ class AddressCasesTest {
                             "kill -STOP $0; sleep 1.5; kill -CONT $0",
                             Long.toString(first.process().pid()));
             Await.holdsFor(
-                    "the address stays", Duration.ofSeconds(2), () -> a.host().holds(ADDRESS));
+                    "the VIP stays", Duration.ofSeconds(2), () -> a.host().holds(ADDRESS));
         }
         assertThat(second.log()).doesNotContain("Entering MASTER");
 
@@ -129,7 +129,7 @@ class AddressCasesTest {
     }
 
     @Test
-    void onlyReachableContainerClaimsAddress(Lab lab) throws IOException {
+    void onlyReachableContainerClaimsVip(Lab lab) throws IOException {
         startForDns(lab);
         up(a, file("ports_on_own_address"));
         Examples.shell(
@@ -177,7 +177,7 @@ class AddressCasesTest {
     }
 
     @Test
-    void suggestsWorkingInstanceForAddressInOtherNetwork(Lab lab) throws IOException {
+    void suggestsWorkingInstanceForVipInOtherNetwork(Lab lab) throws IOException {
         Host host = lab.host("a");
         lab.gateway();
         AgentProcess agent = joined.add(host, "");
@@ -245,7 +245,7 @@ class AddressCasesTest {
         Path unpacked = Examples.file("lab/target/tools/" + program).normalize();
         Stream.of(Path.of("/usr"), Path.of("/lib"), Path.of("/lib64"), unpacked)
                 .filter(Files::exists)
-                .forEach(folder -> options.add("--mount=type=bind,readonly,source=" + folder + ",target=" + folder));
+                .forEach(directory -> options.add("--mount=type=bind,readonly,source=" + directory + ",target=" + directory));
         Swarm.createService(
                 a, program, options, "sh", "-c", """
                 echo "$1" >/config.yaml

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 @EndToEnd
 @Tag("soak")
 @Tag("swarm-matrix")
-class OverruledQuorumSoakTest {
+class SplitBrainSoakTest {
     private static final Duration SOON = Duration.ofSeconds(90);
     private static final String PASSWORD = "PASSWORD=not-for-the-status";
     private static final String KEPT = "state/kept-specs.json";
@@ -36,18 +36,18 @@ class OverruledQuorumSoakTest {
                     () -> tool.host().read("state/memory.json").contains("gateway"));
             // Let the agents poll the new services first, because the partition stops all polling until the election.
             SwarmTrial.pass(Duration.ofSeconds(10));
-            List<Dockerd> majority = trial.managersBut(List.of(forcing));
+            List<Dockerd> majority = trial.managersExcept(List.of(forcing));
             trial.cluster()
                     .network()
                     .split(List.of(List.of(forcing.host(), trial.cluster().gateway()), SwarmCluster.hosts(majority)));
             change(SwarmCluster.awaitLeader(majority, SwarmTrial.RAFT), tool);
             awaitStatus(agent, "changes made on this side may be discarded");
-            Await.until("the force", SwarmTrial.RAFT, () -> forcing.forceCalls() == 1);
+            Await.until("the forced recovery", SwarmTrial.RAFT, () -> forcing.forceCalls() == 1);
             Swarm.createConfig(SwarmCluster.awaitLeader(List.of(forcing), SwarmTrial.RAFT), "elsewhere", "1");
             agent.restart();
 
             trial.cluster().network().restore();
-            trial.cluster().awaitAllManagers(SwarmTrial.REUNION);
+            trial.cluster().awaitAllManagers(SwarmTrial.REJOIN);
             for (Dockerd engine : trial.managers()) {
                 awaitStatus(
                         trial.agent(engine),
@@ -92,7 +92,7 @@ class OverruledQuorumSoakTest {
         });
     }
 
-    private static void change(Dockerd leader, Dockerd labelled) {
+    private static void change(Dockerd leader, Dockerd labeled) {
         Swarm.createSecret(leader, "key", "1234");
         Swarm.createConfig(leader, "site", "listen 80");
         Swarm.createNetwork(leader, "back");
@@ -104,7 +104,7 @@ class OverruledQuorumSoakTest {
                 "10000");
         leader.docker("service", "update", "--detach", "--no-resolve-image", "--env-add=" + PASSWORD, "changed");
         leader.docker("service", "rm", "removed");
-        leader.docker("node", "update", "--label-add=disk=ssd", labelled.host().name());
+        leader.docker("node", "update", "--label-add=disk=ssd", labeled.host().name());
     }
 
     private static void awaitStatus(AgentProcess agent, String... texts) {

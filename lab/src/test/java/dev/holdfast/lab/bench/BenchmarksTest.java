@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks that the benchmarks run and produce plausible values, without comparing them with their goals. */
 @Tag("e2e")
-class FiguresTest {
+class BenchmarksTest {
     private static final Plan SHORTEST = new Plan(
             2,
             1,
@@ -26,7 +26,7 @@ class FiguresTest {
 
     @ParameterizedTest
     @EnumSource
-    void measuresTakeOverDelayWithinOneSecond(Contender contender) {
+    void measuresFailoverDelayWithinOneSecond(Contender contender) {
         Map<String, Reading> readings = new Failover(100, false).measure(contender, SHORTEST);
 
         assertThat(readings.keySet())

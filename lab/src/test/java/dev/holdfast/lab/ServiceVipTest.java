@@ -21,12 +21,12 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
-class ServiceAddressTest {
+class ServiceVipTest {
     /** Longer than an unresponsive port takes to cause a failover. */
     private static final Duration WATCH = Duration.ofSeconds(20);
 
     @Test
-    void dnsmasqGetsAddressWithoutSwarm(Lab lab) {
+    void dnsmasqGetsVipWithoutSwarm(Lab lab) {
         Host client = lab.gateway();
         Dockerd a = Dockerd.launch(lab.host("a"), lab);
         Dockerd b = Dockerd.launch(lab.host("b"), lab);
@@ -57,13 +57,13 @@ class ServiceAddressTest {
         assertThat(first.tryCommand("status").out()).contains(ADDRESS).doesNotContain("FAULT");
 
         first.command("address", "remove", ADDRESS);
-        Await.until("the address to go", LIMIT, () -> lab.ownersOf(ADDRESS).isEmpty());
+        Await.until("the VIP to be removed", LIMIT, () -> lab.ownersOf(ADDRESS).isEmpty());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {ADDRESS, VIP})
     @Tag("soak")
-    void pausedUnhealthyOrStoppingContainerLosesAddress(String address, Lab lab) {
+    void pausedUnhealthyOrStoppingContainerLosesVip(String address, Lab lab) {
         Dockerd a = Dockerd.launch(lab.host("a"), lab);
         Dockerd b = Dockerd.launch(lab.host("b"), lab);
         AgentCluster joined = new AgentCluster();
@@ -131,7 +131,7 @@ class ServiceAddressTest {
 
     @Test
     @Tag("soak")
-    void nginxKeepsClientsAndAddress(Lab lab) throws Exception {
+    void nginxKeepsClientsAndVip(Lab lab) throws Exception {
         NginxSite site = new NginxSite(lab);
         List<AgentProcess> agents = site.startAgents();
         Dockerd manager = site.engines().getFirst();
@@ -158,7 +158,7 @@ class ServiceAddressTest {
         try (Browser browser = Browser.start(manager.host())) {
             browser.open("http://127.0.0.1:9651/");
             Await.until(
-                    "the address on the page",
+                    "the VIP on the page",
                     LIMIT,
                     () -> Stream.of(ADDRESS, Examples.NGINX, "m1, m2 and w1")
                             .allMatch(browser.text("#addresses")::contains));
@@ -204,7 +204,7 @@ class ServiceAddressTest {
 
         preferred.terminate();
         preferred.restart();
-        Await.holdsFor("the address stays away", WATCH, () -> !preferred.log().contains("Entering MASTER"));
+        Await.holdsFor("the VIP stays away", WATCH, () -> !preferred.log().contains("Entering MASTER"));
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=1");
         lab.awaitSoleOwner(manager.host(), VIP, LIMIT);
 

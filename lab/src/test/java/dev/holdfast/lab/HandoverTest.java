@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
-class HandOverTest {
+class HandoverTest {
     private static final int HIGH = 200;
     private static final int LOW = 100;
 
@@ -41,17 +41,17 @@ class HandOverTest {
         KEEPALIVED
     }
 
-    enum Order {
+    enum Trigger {
         TERM,
         COMMAND
     }
 
-    static Stream<Arguments> handOvers() {
+    static Stream<Arguments> handovers() {
         List<Arguments> all = new ArrayList<>();
         for (Mode mode : List.of(Mode.V2_MULTICAST, Mode.V3_FAST)) {
             for (Program successor : Program.values()) {
-                for (Order order : Order.values()) {
-                    all.add(Arguments.of(mode, order, successor));
+                for (Trigger trigger : Trigger.values()) {
+                    all.add(Arguments.of(mode, trigger, successor));
                 }
             }
         }
@@ -59,8 +59,8 @@ class HandOverTest {
     }
 
     @ParameterizedTest(name = "{0}: by {1}, {2} takes over")
-    @MethodSource("handOvers")
-    void losesAlmostNoProbes(Mode mode, Order order, Program successor, Lab lab) {
+    @MethodSource("handovers")
+    void losesAlmostNoProbes(Mode mode, Trigger trigger, Program successor, Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host client = lab.host("client");
@@ -78,20 +78,20 @@ class HandOverTest {
 
         master.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         Instant asked = Instant.now();
-        String said = "";
-        switch (order) {
+        String output = "";
+        switch (trigger) {
             case TERM -> master.process().signal("TERM");
-            case COMMAND -> said = master.command("handover");
+            case COMMAND -> output = master.command("handover");
         }
 
         awaitAnswersOf(b, probe);
         lab.awaitSoleOwner(b, Router.VIP, LIMIT);
-        Await.holdsFor("b holds the address", Duration.ofSeconds(1), () -> b.holds(Router.VIP));
+        Await.holdsFor("b owns the VIP", Duration.ofSeconds(1), () -> b.holds(Router.VIP));
         assertThat(probe.lostSince(asked)).as("lost probes").isLessThanOrEqualTo(LOST);
-        switch (order) {
+        switch (trigger) {
             case TERM -> assertThat(master.process().awaitExit(LIMIT)).isZero();
             case COMMAND -> {
-                assertThat(said).startsWith("VI_1: " + b.address() + " took over after ");
+                assertThat(output).startsWith("VI_1: " + b.address() + " took over after ");
                 master.process().awaitLine("Entering BACKUP STATE: handed over on request", LIMIT);
                 master.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
                 // Longer than a preemption takes.
@@ -107,7 +107,7 @@ class HandOverTest {
     }
 
     @Test
-    void failsAndKeepsAddressWithoutSuccessor(Lab lab) {
+    void failsAndKeepsVipWithoutSuccessor(Lab lab) {
         Host a = lab.host("a");
         Host client = lab.host("client");
         AgentProcess master =
@@ -128,7 +128,7 @@ class HandOverTest {
     }
 
     @Test
-    void addressExpiresIfKilledDuringHandOver(Lab lab) {
+    void vipExpiresIfKilledDuringHandover(Lab lab) {
         Host a = lab.host("a");
         AgentProcess master = AgentProcess.start(a, SLOW_TO_LEAVE.holdfast(a));
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
@@ -139,7 +139,7 @@ class HandOverTest {
         assertThat(a.holds(Router.VIP)).isTrue();
         master.process().signal("KILL");
 
-        Await.until("the kernel to remove the address", LIMIT, () -> !a.holds(Router.VIP));
+        Await.until("the kernel to remove the VIP", LIMIT, () -> !a.holds(Router.VIP));
     }
 
     @Test
@@ -159,6 +159,6 @@ class HandOverTest {
     }
 
     private static void awaitAnswersOf(Host host, Probe probe) {
-        Await.until("answers of " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
+        Await.until("answers from " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
     }
 }

@@ -4,7 +4,7 @@ import static dev.holdfast.lab.Await.LIMIT;
 import static dev.holdfast.lab.RouterPair.VIP_4;
 import static dev.holdfast.lab.RouterPair.VIP_6;
 import static dev.holdfast.lab.RouterPair.awaitLogged;
-import static dev.holdfast.lab.RouterPair.printed;
+import static dev.holdfast.lab.RouterPair.logLength;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -30,9 +30,9 @@ import org.junit.jupiter.api.parallel.Isolated;
 @EndToEnd
 @Isolated("restoring a VIP needs the kernel's network lock, which all labs share")
 @Execution(ExecutionMode.CONCURRENT)
-class AddressesTest {
+class VipLifecycleTest {
     @Test
-    void addressOfKilledMasterExpiresWithinFourSeconds(Lab lab) {
+    void vipOfKilledMasterExpiresWithinFourSeconds(Lab lab) {
         Host a = lab.host("a");
         List<VipWatch> watches = RouterPair.VIPS.stream().map(lab::watch).toList();
         AgentProcess agent = AgentProcess.start(a, RouterPair.holdfast(a, 200, Duration.ofSeconds(1)));
@@ -40,7 +40,7 @@ class AddressesTest {
         // Six advertisements outlast the VIP's lifetime, so the VIP would be gone if the agent did not renew it.
         double sent = agent.metric("holdfast_vrrp_advertisements_sent_total", "vrrp_instance", "VI_4");
         Await.until(
-                "six more adverts",
+                "six more advertisements",
                 LIMIT,
                 () -> agent.metric("holdfast_vrrp_advertisements_sent_total", "vrrp_instance", "VI_4") >= sent + 6);
         assertThat(watches).allSatisfy(watch -> assertThat(watch.ownerships()).hasSize(1));
@@ -65,21 +65,21 @@ class AddressesTest {
     void isolatedMastersReportEachOtherWithRemedy(Lab lab) {
         RouterPair routers = RouterPair.start(lab, Program.HOLDFAST, Program.HOLDFAST);
         List<Rival> both = List.of(routers.first(), routers.second());
-        int firstSaid = printed(routers.first());
-        int secondSaid = printed(routers.second());
+        int firstLogStart = logLength(routers.first());
+        int secondLogStart = logLength(routers.second());
         for (Rival rival : both) {
             assertThat(conflicts(rival)).isEmpty();
-            Firewall.drop(rival.host(), Firewall.Way.INPUT);
+            Firewall.drop(rival.host(), Firewall.Direction.INPUT);
         }
-        routers.awaitHolders(routers.both());
+        routers.awaitOwners(routers.both());
         for (Rival rival : both) {
             Rival other = rival == routers.first() ? routers.second() : routers.first();
             String mac = other.host().mac();
-            int said = rival == routers.first() ? firstSaid : secondSaid;
+            int logStart = rival == routers.first() ? firstLogStart : secondLogStart;
             String advice = " is also in use by " + mac
                     + " while this host is MASTER; check for a firewall that drops IP protocol 112 \\(VRRP\\)";
-            awaitLogged(rival, said, "WARN +\\(VI_4\\) VIP conflict: 10\\.77\\.0\\.100" + advice);
-            awaitLogged(rival, said, "WARN +\\(VI_6\\) VIP conflict: fd00:77::100" + advice);
+            awaitLogged(rival, logStart, "WARN +\\(VI_4\\) VIP conflict: 10\\.77\\.0\\.100" + advice);
+            awaitLogged(rival, logStart, "WARN +\\(VI_6\\) VIP conflict: fd00:77::100" + advice);
             // The agent caches its pages for up to half a second.
             Await.untilEqual(
                     "the conflicts in the status", LIMIT, () -> conflicts(rival).size(), 2);
@@ -98,9 +98,9 @@ class AddressesTest {
         Instant restored = Instant.now();
         both.forEach(rival -> Firewall.open(rival.host()));
         routers.assertStableSince(restored);
-        awaitLogged(routers.second(), secondSaid, "\\(VI_4\\) VIP conflict resolved");
-        awaitLogged(routers.first(), firstSaid, "\\(VI_4\\) VIP conflict resolved");
-        awaitLogged(routers.first(), firstSaid, "\\(VI_6\\) VIP conflict resolved");
+        awaitLogged(routers.second(), secondLogStart, "\\(VI_4\\) VIP conflict resolved");
+        awaitLogged(routers.first(), firstLogStart, "\\(VI_4\\) VIP conflict resolved");
+        awaitLogged(routers.first(), firstLogStart, "\\(VI_6\\) VIP conflict resolved");
         for (Rival rival : both) {
             Await.untilEqual("the conflicts in the status", LIMIT, () -> conflicts(rival), List.of());
             Await.untilEqual(
@@ -109,7 +109,7 @@ class AddressesTest {
                     () -> rival.agent().metric("holdfast_vrrp_conflicting_vips"),
                     0.0);
         }
-        routers.leave();
+        routers.stop();
     }
 
     private static List<JsonNode> conflicts(Rival rival) {
@@ -122,7 +122,7 @@ class AddressesTest {
     }
 
     @Test
-    void restoresRepeatedlyRemovedAddressAndNamesRemover(Lab lab) throws IOException {
+    void restoresRepeatedlyRemovedVipAndNamesRemover(Lab lab) throws IOException {
         RouterPair routers = RouterPair.start(lab, Program.HOLDFAST, Program.HOLDFAST);
         Rival owner = routers.first();
         Host host = owner.host();
@@ -131,11 +131,11 @@ class AddressesTest {
         Path commands = host.directory().resolve("commands");
         host.exec("mkfifo", commands.toString());
         LabProcess remover = host.start("remover", "ip", "-force", "-batch", commands.toString());
-        int said = printed(owner);
+        int logStart = logLength(owner);
         // Take a baseline, because a stall of the machine during startup may already have caused an election.
         double elections =
                 owner.agent().metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_4", "to", "MASTER");
-        Instant struck = Instant.now();
+        Instant injectedAt = Instant.now();
         try (Writer writer = Files.newBufferedWriter(commands)) {
             for (int i = 0; i < 6; i++) {
                 writer.write("addr del " + VIP_4 + "/24 dev eth0\n");
@@ -148,16 +148,16 @@ class AddressesTest {
             }
             awaitLogged(
                     owner,
-                    said,
+                    logStart,
                     "\\(VI_4\\) 10\\.77\\.0\\.100/24 disappeared from eth0 while MASTER, removed by ip \\(process "
                             + remover.pid() + "\\); restored$");
-            awaitLogged(owner, said, "it keeps disappearing, and is now restored once per second");
+            awaitLogged(owner, logStart, "it keeps disappearing, and is now restored once per second");
         }
-        routers.assertUnmovedSince(struck, Duration.ofMillis(1_500));
-        routers.awaitHolders(Set.of(owner));
+        routers.assertUnmovedSince(injectedAt, Duration.ofMillis(1_500));
+        routers.awaitOwners(Set.of(owner));
         assertThat(owner.agent().metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_4", "to", "MASTER"))
                 .isEqualTo(elections);
-        routers.assertStableSince(struck);
-        routers.leave();
+        routers.assertStableSince(injectedAt);
+        routers.stop();
     }
 }
