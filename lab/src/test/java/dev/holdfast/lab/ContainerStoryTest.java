@@ -99,7 +99,7 @@ class ContainerStoryTest {
                         (engine, words) -> on(engine, "docker exec holdfast holdfast " + words + " 2>&1 || true")));
     }
 
-    /** Lab hosts have no systemd. This stand-in restarts the engine, and is visible only in that engine's mount namespace. */
+    /** Lab hosts have no systemd. This stand-in restarts Docker, and only exists in its mount namespace. */
     private static void provideSystemctl(Dockerd engine) {
         Host host = engine.host();
         host.exec("mkdir", "-p", "bin");

@@ -53,7 +53,7 @@ class EntrypointTest {
         assertThat(result.exit()).isZero();
     }
 
-    /** Runs the entrypoint in its own process group, with an agent that executes {@code firstRun} on its first start. */
+    /** Runs the entrypoint in its own process group, with an agent whose first start runs {@code firstRun}. */
     private static Command.Output run(String command, String firstRun, Path directory) throws IOException {
         Path script = Files.writeString(directory.resolve("script"), """
                 #!/bin/sh

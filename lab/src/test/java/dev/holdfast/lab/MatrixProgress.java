@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestWatcher;
 
 /**
- * Lets the Swarm matrix run in parts. A file beside the {@link MatrixReport} has one line for each test: {@code passed},
+ * Lets the Swarm matrix run in parts. A file next to the {@link MatrixReport} has one line per test: {@code passed},
  * {@code failed} or {@code postponed}. A test that has a line is skipped; {@code ./dev soak swarm} removes the lines of
  * those that are to run again.
  */

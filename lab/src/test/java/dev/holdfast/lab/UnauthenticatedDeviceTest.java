@@ -88,7 +88,7 @@ class UnauthenticatedDeviceTest {
                 .allSatisfy(text -> assertThat(text).isNotEmpty().doesNotContain(WORD));
     }
 
-    /** Poses as a MASTER, and as an agent on both ports, until the lab ends. Returns the count of requests to its HTTP port. */
+    /** Poses as a MASTER and as an agent until the lab is closed. Returns a counter of the HTTP requests it gets. */
     private static AtomicInteger attack(Lab lab, List<AgentProcess> agents) {
         Host stranger = lab.host("stranger");
         AtomicInteger asked = new AtomicInteger();

@@ -24,7 +24,7 @@ class TimelineTest {
         timeline.chapter("2. Unplug a network cable");
         now = now.plusSeconds(65);
         timeline.event("cube02 answers.");
-        timeline.message(new Message("cube01 is down", /* urgent= */ true, "Switch it on."));
+        timeline.message(new Message("cube01 is down", /* critical= */ true, "Switch it on."));
         timeline.command("cube02", "holdfast status", "cube01 is down.\n\nADDRESS\n");
 
         assertThat(printed.toString(UTF_8)).isEqualTo("""
@@ -43,7 +43,7 @@ class TimelineTest {
     @Test
     void printsHeadingsInBoldOnTerminal() {
         timeline(/* terminal= */ true)
-                .message(new Message("Resolved: cube01 is reachable again", /* urgent= */ false, ""));
+                .message(new Message("Resolved: cube01 is reachable again", /* critical= */ false, ""));
 
         assertThat(printed.toString(UTF_8))
                 .isEqualTo(" 0:00  \033[1mNotification: Resolved: cube01 is reachable again\033[0m\n");
