@@ -1,4 +1,15 @@
-/** Reports on the cluster without changing it: status, history, alerts, metrics and forecasts. */
+/**
+ * Reports on the cluster without changing it. Start at {@code views.ClusterMonitor}, which drives this pipeline:
+ *
+ * <ol>
+ *   <li>{@code status} turns the state of each agent into reports and findings.
+ *   <li>{@code problems} follows the findings over time.
+ *   <li>{@code history}, {@code alerts} and {@code metrics} record and publish the result.
+ * </ol>
+ *
+ * <p>The other two subpackages are diagnostic tools: {@code firewall} tests the traffic between hosts, and
+ * {@code whatif} predicts the effects of a failure.
+ */
 @NullMarked
 package dev.holdfast.agent.monitoring;
 

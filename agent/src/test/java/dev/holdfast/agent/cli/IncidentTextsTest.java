@@ -40,7 +40,7 @@ class IncidentTextsTest {
     private final Host cube03 = cluster.hosts().get(2);
     private final ScriptedSwarm.Service web = cluster.swarm().deploy("shop_web", "cube01");
     private final ScriptedSwarm.Service database =
-            cluster.swarm().deploy("shop_db", "cube02").withData().tiedTo("cube02");
+            cluster.swarm().deploy("shop_db", "cube02").withData().pinnedTo("cube02");
     private final List<String> pages = new ArrayList<>();
 
     @Test
@@ -145,7 +145,7 @@ class IncidentTextsTest {
 
     @Test
     void resolutionOmitsEarlierRebootAndIdleJob() throws IOException {
-        cluster.swarm().deploy("backup", "cube01").withData().tiedTo("cube01").endNightlyRun(TaskState.COMPLETE);
+        cluster.swarm().deploy("backup", "cube01").withData().pinnedTo("cube01").endNightlyRun(TaskState.COMPLETE);
         start();
         step("cube02 shuts down", cube02::shutDown, 120);
         step("it boots", cube02::boot, 300);
@@ -172,7 +172,7 @@ class IncidentTextsTest {
 
     @Test
     void dockerRestartOnLeaderRaisesNoCriticalAlertDespiteDatabaseAndNightlyJob() throws IOException {
-        cluster.swarm().deploy("backup", "cube02").withData().tiedTo("cube02").endNightlyRun(TaskState.COMPLETE);
+        cluster.swarm().deploy("backup", "cube02").withData().pinnedTo("cube02").endNightlyRun(TaskState.COMPLETE);
         start();
         step("Docker stops on cube02", () -> cube02.setDocker(false), 55);
         status(cube03);
@@ -193,7 +193,7 @@ class IncidentTextsTest {
 
     @Test
     void hostsReturningAfterRecoveryCauseOnlyAResolvedNotification() throws IOException {
-        database.tiedTo();
+        database.pinnedTo();
         start();
         step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 25);
         status(cube03);
@@ -233,7 +233,7 @@ class IncidentTextsTest {
                 "those commands are run",
                 () -> {
                     List.of("cube01", "cube02").forEach(cluster.swarm()::removeNode);
-                    database.tiedTo().withLabel(SwarmService.ABANDON_LABEL, "cube02");
+                    database.pinnedTo().withLabel(SwarmService.ABANDON_LABEL, "cube02");
                 },
                 60);
         finish("forget-after-heal", "cube02 is down", "cube03 has recovered the Swarm, but shop_db is still down");
@@ -242,7 +242,7 @@ class IncidentTextsTest {
     @Test
     void vipMovesToHealthierHostWithoutWarning() throws IOException {
         start();
-        step("another host serves better than cube01", cube01::giveWay, 60);
+        step("another host serves better than cube01", cube01::applyServicePenalty, 60);
         status(cube03);
         finish("gives-way");
     }
@@ -367,7 +367,7 @@ class IncidentTextsTest {
     void rootCauseComesFirstAndHasTheOnlyRecommendedAction() throws IOException {
         List.of("mail", "wiki")
                 .forEach(name ->
-                        cluster.swarm().deploy(name, "cube02").withData().tiedTo("cube02"));
+                        cluster.swarm().deploy(name, "cube02").withData().pinnedTo("cube02"));
         start();
         step("Docker stops on cube02", () -> cube02.setDocker(false), 300);
         status(cube03);
@@ -395,7 +395,7 @@ class IncidentTextsTest {
     @Test
     void waitForLostManagersShowsDeadlineAndHealCommand() throws IOException {
         web.moveTo("cube03");
-        database.tiedTo("cube03").moveTo("cube03");
+        database.pinnedTo("cube03").moveTo("cube03");
         start();
         step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 120);
         status(cube03);
@@ -494,7 +494,7 @@ class IncidentTextsTest {
 
     @Test
     void returningHostDoesNotMaskTaskThatKeepsFailing() throws IOException {
-        var second = cluster.swarm().deploy("shop_web", "cube03").tiedTo("cube03");
+        var second = cluster.swarm().deploy("shop_web", "cube03").pinnedTo("cube03");
         start();
         step("cube01 loses power", cube01::losePower, 120);
         step("it boots", cube01::boot, 20);
@@ -505,8 +505,8 @@ class IncidentTextsTest {
 
     @Test
     void missingFirewallRulesAreNotBlamedForCrashOnAnotherHost() throws IOException {
-        var second = cluster.swarm().deploy("shop_web", "cube03").tiedTo("cube03");
-        var mail = cluster.swarm().deploy("mail", "cube01").tiedTo("cube01");
+        var second = cluster.swarm().deploy("shop_web", "cube03").pinnedTo("cube03");
+        var mail = cluster.swarm().deploy("mail", "cube01").pinnedTo("cube01");
         start();
         step("the firewall of cube03 is reloaded, and its task ends", second::loseFirewallChains, 180);
         step("mail begins to crash on cube01", () -> mail.setCrashing(true), 180);
@@ -523,7 +523,7 @@ class IncidentTextsTest {
 
     @Test
     void failedHostIsNotBlamedForCrashOnAnotherHost() throws IOException {
-        var mail = cluster.swarm().deploy("mail", "cube03").tiedTo("cube03");
+        var mail = cluster.swarm().deploy("mail", "cube03").pinnedTo("cube03");
         start();
         step("cube01 loses power", cube01::losePower, 300);
         step("mail begins to crash on cube03", mail::crashAfterEachStart, 180);
@@ -550,7 +550,7 @@ class IncidentTextsTest {
     @Test
     void changedAddressOfOnlyManagerIsReportedAsRootCause() throws IOException {
         List.of("cube01", "cube03").forEach(cluster.swarm()::demote);
-        cluster.swarm().deploy("mail", "cube01").withData().tiedTo("cube01");
+        cluster.swarm().deploy("mail", "cube01").withData().pinnedTo("cube01");
         start();
         step("cube02 gets another address", () -> cluster.swarm().renumber("cube02"), 240);
         status(cube02);

@@ -61,7 +61,7 @@ class PagePictureTest {
         ScriptedCluster cluster = new ScriptedCluster();
         cluster.swarm().deploy("shop_web", "cube01");
         cluster.swarm().deploy("shop_web", "cube02");
-        cluster.swarm().deploy("shop_db", "cube03").withData().tiedTo("cube03");
+        cluster.swarm().deploy("shop_db", "cube03").withData().pinnedTo("cube03");
         cluster.hosts().forEach(ScriptedCluster.Host::join);
         cluster.hosts().forEach(host -> host.startAgent(false));
         cluster.run(180);

@@ -29,18 +29,19 @@ import java.util.stream.Stream;
  *
  * <p>Every host runs this policy so that any host can take over. The hosts learn which alerts are open from the
  * replicated {@link DeliveryReceipt}s, and {@link #evaluate} compares those with the tracker's {@link Problems}:
+ *
  * <ul>
  *   <li>An error with a new cause, and a notice (a one-off announcement), are sent at once.
- *   <li>A warning, a new effect of a known cause, and a completed recovery wait for the pending problems of their group.
- *   <li>An alert is resolved once its problem has been measured to be gone for a minute. It only waits for the alerts
- *       of its group that are about to be resolved too.
+ *   <li>A warning, a new effect of a known cause, and a completed recovery wait until no other problem of their group
+ *       is pending, so that one notification can cover them all.
+ *   <li>An alert is resolved once its problem has been confirmed gone for a minute. It only waits for the alerts of its
+ *       group that are about to be resolved too.
  * </ul>
  *
  * <p>Alerts are grouped by the code of their root cause. Lost hosts, a lost quorum and its recovery form one group.
  *
- * <p>{@link Notifier} delivers the draft, and then calls {@link #onDelivered} or {@link #onFailure}. This class
- * does no I/O and is not thread-safe. Polls are five seconds apart, so the short delays end one second before a
- * poll.
+ * <p>{@link Notifier} delivers the draft, and then calls {@link #onDelivered} or {@link #onFailure}. This class does no
+ * I/O and is not thread-safe. Polls are five seconds apart, so the short delays end one second before a poll.
  */
 final class AlertPolicy {
     private static final String HOST_GROUP = FindingCode.HOST_UNREACHABLE.label();
@@ -48,13 +49,16 @@ final class AlertPolicy {
     /** Problems that fire within this time share a notification. */
     private static final Duration GROUP_WAIT = Duration.ofSeconds(4);
 
-    /** The least time between a notification and a later one about a warning or an effect. */
+    /** The minimum time between a notification and a later one about a warning or an effect. */
     private static final Duration GROUP_INTERVAL = Duration.ofSeconds(89);
 
     /** How long a problem must be gone before its alert is resolved. The tracker waits longer after a relapse. */
     private static final Duration RESOLVE_WAIT = Duration.ofSeconds(59);
 
-    /** How long the loss of a majority may wait for the healer's decision, so that one notification covers both. */
+    /**
+     * How long an alert about losing most managers may wait for the decision on a forced recovery, so that one
+     * notification covers both.
+     */
     private static final Duration DECISION_WAIT = Duration.ofSeconds(64);
 
     /** How long Docker may need to reconnect once the network is back. */
@@ -65,7 +69,7 @@ final class AlertPolicy {
 
     private static final Duration RETRY_DELAY = Duration.ofSeconds(29);
 
-    /** While delivery fails on all hosts, they take turns of this length. */
+    /** While delivery fails on all hosts, they take turns at retrying, each for this long. */
     private static final Duration TURN_LENGTH = Duration.ofMinutes(1);
 
     /** The longest time for which pending problems can delay a notification about their group. */
@@ -82,21 +86,24 @@ final class AlertPolicy {
     /** No notification is sent before this time, which follows a start, a reconnect or a failed delivery. */
     private Timestamp quietUntil;
 
-    /** When this host, having been in the minority, last heard a lost host again. */
+    /** When this host last reconnected to a lost host after it had been in the minority. */
     private Optional<Timestamp> reconnectedAt = Optional.empty();
 
-    /** Since when a new cause or a notice has been waiting to be sent. */
+    /** When the oldest unsent error or notice began to wait. */
     private Optional<Timestamp> urgentSince = Optional.empty();
 
-    /** By group, since when something that is not urgent has been waiting to be sent. */
+    /** For each group, when its oldest unsent warning, effect or recovery began to wait. */
     private final Map<String, Timestamp> waitingSince = new HashMap<>();
 
-    /** By the id of an open alert, since when this host has measured its problem to be gone. */
+    /** For each open alert, by ID, when this host first confirmed that its problem was gone. */
     private final Map<String, Timestamp> goneSince = new HashMap<>();
 
     private boolean idle;
 
-    /** A notification, and the receipt to record once it is delivered. A receipt that is only renewed has none. */
+    /**
+     * A notification, and the receipt to record once it is delivered. The message is empty if the draft only renews a
+     * receipt.
+     */
     record Draft(Optional<AlertMessage> message, DeliveryReceipt receipt) {}
 
     AlertPolicy(String receiver, Timestamp now) {
@@ -106,7 +113,7 @@ final class AlertPolicy {
 
     /** Updates the policy with the latest state, and returns what this host should send and record now, if anything. */
     Optional<Draft> evaluate(Problems state, AlertHistory history, Timestamp now) {
-        // A notification that gets delivered need not report that deliveries fail.
+        // Ignore the problem that deliveries fail, because it is over as soon as a notification gets through.
         Problems problems = state.without(FindingCode.ALERTS_FAILING);
         Presence presence = problems.report().presence();
         trackHosts(presence, now);
@@ -135,12 +142,12 @@ final class AlertPolicy {
         MessageComposer composer = new MessageComposer(problems, history, now.wall());
         boolean recoveryStopped = unsent.stream()
                 .anyMatch(problem -> isStoppedRecovery(problem.finding().code()));
-        Duration wait = awaitsHealer(presence) && !recoveryStopped ? DECISION_WAIT : GROUP_WAIT;
+        Duration wait = awaitsRecoveryDecision(presence) && !recoveryStopped ? DECISION_WAIT : GROUP_WAIT;
         if (urgentSince.filter(since -> since.hasReachedAge(wait, now)).isPresent()) {
             List<Problem> errors = causedByErrors(unsent);
             return Optional.of(errors.isEmpty() ? composer.notice() : composer.problem(errors));
         }
-        List<Alert> over = gone.stream()
+        List<Alert> ended = gone.stream()
                 .filter(alert -> problems.find(alert.id()).isEmpty() && hasBeenGoneLongEnough(alert, now))
                 .toList();
         boolean mayFollowUp = history.clockMillis() - history.lastSentMillis() >= GROUP_INTERVAL.toMillis();
@@ -156,7 +163,7 @@ final class AlertPolicy {
                     unsent.stream()
                             .filter(problem -> groupOf(problem).equals(HOST_GROUP))
                             .toList(),
-                    over.stream()
+                    ended.stream()
                             .filter(alert -> alert.group().equals(HOST_GROUP))
                             .toList()));
         }
@@ -170,7 +177,7 @@ final class AlertPolicy {
         }
         // The notification about a recovery also says what it has resolved.
         boolean awaitsRecovery = hasRecovered || problems.report().has(FindingCode.RECOVERY_IN_PROGRESS);
-        List<Alert> resolved = over.stream()
+        List<Alert> resolved = ended.stream()
                 .filter(alert -> !isEnding(alert.group(), gone, now)
                         && !(awaitsRecovery && alert.group().equals(HOST_GROUP)))
                 .toList();
@@ -186,12 +193,15 @@ final class AlertPolicy {
                         new Draft(Optional.empty(), new DeliveryReceipt(history.expiring(), List.of(), List.of())));
     }
 
-    /** A critical notification leaves out unrelated warnings, which get a notification of their own. */
+    /**
+     * Returns the problems whose root cause is an error. A critical alert leaves out unrelated warnings, which get a
+     * notification of their own.
+     */
     private static List<Problem> causedByErrors(List<Problem> problems) {
         return problems.stream().filter(problem -> problem.cause().isError()).toList();
     }
 
-    /** Returns the problems that fire, but have no open alert yet. */
+    /** Returns the problems that are firing, but have no open alert yet. */
     private List<Problem> findUnsent(Problems problems, AlertHistory history, Timestamp now) {
         Set<String> openIds = history.open().stream().map(Alert::id).collect(Collectors.toSet());
         return problems.firing().stream()
@@ -218,10 +228,10 @@ final class AlertPolicy {
                         .map(problem -> problem.goneSince().isPresent())
                         .orElseGet(() -> problems.canMeasure(alert.toFinding())
                                 && (goneSince.containsKey(alert.id()) || !problems.mayBeHidden(alert.toFinding()))))
-                .filter(alert -> !hasOwnView(alert.sender(), presence))
+                .filter(alert -> !isPartitionedFrom(alert.sender(), presence))
                 .toList();
         track(goneSince, gone.stream().map(Alert::id).toList(), now);
-        // The tracker may know of an earlier time, for example if the alert is that of a missed return.
+        // Prefer the tracker's time, which may be earlier, for example for a host that returned before it was reported.
         gone.forEach(alert -> problems.find(alert.id())
                 .flatMap(Problem::goneSince)
                 .ifPresent(time -> goneSince.put(alert.id(), time)));
@@ -234,10 +244,11 @@ final class AlertPolicy {
     }
 
     /**
-     * Returns whether another host runs, but the connection between it and this host is broken. Both then act as the
-     * sender. If each resolved the alerts that only the other can see, they would correct each other forever.
+     * Returns whether another host is running, but the connection between it and this host is broken. Both then act as
+     * the sender, and see different problems. If each resolved the other's alerts, they would contradict each other
+     * forever.
      */
-    private static boolean hasOwnView(String host, Presence presence) {
+    private static boolean isPartitionedFrom(String host, Presence presence) {
         Optional<String> self = Optional.of(presence.self().name());
         return presence.reports()
                 .filter(report -> report.node().equals(host))
@@ -253,7 +264,10 @@ final class AlertPolicy {
         return hasLasted(goneSince, alert.id(), RESOLVE_WAIT, now);
     }
 
-    /** Returns whether another alert of the group will be resolved within {@link #RESOLVE_WAIT}. */
+    /**
+     * Returns whether another alert of the group will be resolved within {@link #RESOLVE_WAIT}, and is worth waiting
+     * for.
+     */
     private boolean isEnding(String group, List<Alert> gone, Timestamp now) {
         boolean hasWaitedEnough = gone.stream()
                 .filter(alert -> alert.group().equals(group))
@@ -303,19 +317,22 @@ final class AlertPolicy {
         return notice.kind() == Event.Kind.RECOVERED;
     }
 
-    /** Returns whether the quorum may be lost, and Docker or the healer has yet to say what follows. */
-    private static boolean awaitsHealer(Presence presence) {
-        boolean hasDecided = presence.findHealer()
+    /** Returns whether the quorum may be lost, and it is not known yet whether Holdfast will force a new cluster. */
+    private static boolean awaitsRecoveryDecision(Presence presence) {
+        boolean hasDecided = presence.findResponsibleManager()
                 .flatMap(ClusterReport.Agent::swarm)
                 .filter(swarm -> !swarm.isUndecided())
                 .isPresent();
         return !presence.down().isEmpty()
-                && presence.missesMajority()
+                && presence.isMajorityMissing()
                 && !hasDecided
                 && presence.findHostAwaitingOperator().isEmpty();
     }
 
-    /** Returns whether the problem began while this host may have been the isolated one, and may be about to end. */
+    /**
+     * Returns whether the problem may be a side effect of this host's own isolation: it began before the host
+     * reconnected, and Docker has not had time to reconnect yet.
+     */
     private boolean mayStemFromIsolation(Problem problem, Timestamp now) {
         return problem.finding().code() != FindingCode.HOST_UNREACHABLE
                 && reconnectedAt

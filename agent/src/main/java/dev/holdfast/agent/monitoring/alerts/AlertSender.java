@@ -37,13 +37,13 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 
 /**
- * Delivers an alert message by an HTTP POST to a webhook, or by running a command. Each call makes one attempt
- * with a timeout; {@link AlertPolicy} schedules the retries.
+ * Delivers a notification by an HTTP POST to a webhook, or by running a command. Each call makes one attempt with a
+ * timeout; {@link AlertPolicy} schedules the retries.
  */
 final class AlertSender {
     /**
-     * The probe's connect timeout, excluding DNS. Short, so that a probe begun during a partition does not succeed
-     * after it.
+     * The probe's connect timeout, excluding DNS. It is short, so that a probe that starts during a network partition
+     * cannot succeed after the partition has ended.
      */
     private static final int PROBE_CONNECT_MILLIS = 3_000;
 

@@ -17,15 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The entry point for alerting: sends messages about the cluster's problems to the configured receivers, a
- * webhook and a command. Each receiver has its own {@link Notifier}, so a failing receiver delays neither the
- * agent nor the other receiver.
+ * The entry point for alerting: sends notifications about the cluster's problems to the configured receivers, a webhook
+ * and a command. Each receiver has its own {@link Notifier}, so a failing receiver delays neither the agent nor the
+ * other receiver.
  */
 public final class Alerts {
     private static final Logger LOG = LoggerFactory.getLogger(Alerts.class);
 
     /**
-     * The result of sending a test message to one receiver.
+     * The result of sending a test notification to one receiver.
      *
      * @param receiver the receiver's configuration key, such as {@code alerts.url}
      * @param failure why the delivery failed; empty if it succeeded
@@ -56,7 +56,7 @@ public final class Alerts {
         program.update(problems);
     }
 
-    /** Returns whether no message is pending, in which case the caller may poll the cluster less often. */
+    /** Returns whether no notification is pending, in which case the caller may poll the cluster less often. */
     public boolean isIdle() {
         return webhook.isIdle() && program.isIdle();
     }
@@ -85,7 +85,7 @@ public final class Alerts {
         });
     }
 
-    /** Sends a test message to each receiver, and waits for the results. */
+    /** Sends a test notification to each receiver, and waits for the results. */
     public TestResults sendTestMessage(String host) throws InterruptedException {
         AlertMessage message = new AlertMessage(
                 AlertMessage.Kind.TEST,

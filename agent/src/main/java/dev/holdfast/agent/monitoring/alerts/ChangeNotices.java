@@ -17,9 +17,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Notifies operators when a host joins the cluster or a shared setting changes, so that misuse of the cluster's
- * token is noticed. Every host that sees a change records a notice, and the history removes the duplicates by
- * key.
+ * Notifies operators when a host joins the cluster or a shared setting changes, so that misuse of the cluster token is
+ * noticed. Every host that sees a change records a notice, and the history removes the duplicates by key.
  */
 public final class ChangeNotices {
     private static final String SECURITY_ADVICE = "If you did not expect this, rotate the cluster token.";
@@ -31,7 +30,7 @@ public final class ChangeNotices {
     public static void announce(
             Membership.Change change, HoldfastConfig config, HistoryRecorder history, Alerts alerts) {
         noticesByKey(change).forEach(history::recordNotice);
-        // The old URL is only a stored setting now. Applying it to the configuration yields the webhook as it was.
+        // Reconstruct the previous webhook by applying the previous URL to this host's configuration.
         EffectiveSettings fileSettings = EffectiveSettings.of(config, MemberList.EMPTY);
         Optional<AlertsConfig.Webhook> formerWebhook = findReplacedUrlToNotify(change)
                 .flatMap(fileSettings::withIfValid)
@@ -46,7 +45,7 @@ public final class ChangeNotices {
     /** Returns the text of each notice, under a key that is the same on all hosts. */
     static Map<String, Description> noticesByKey(Membership.Change change) {
         Map<String, Description> notices = new LinkedHashMap<>();
-        // One message can add a whole list of members, and must not flood the history.
+        // Limit the notices, because a single peer message can add many members, and must not flood the history.
         List<Member> joined = change.after().members().stream()
                 .filter(member -> isNewRemoteMember(change, member))
                 .limit(MAX_JOIN_NOTICES)
@@ -60,8 +59,8 @@ public final class ChangeNotices {
                             .and(SECURITY_ADVICE));
         }
         changedSettings(change)
-                // A host that learns the URL with which the cluster began has seen no change. An initial policy
-                // is a change, because it replaces the default on the hosts that are already running.
+                // Initial values have generation 0. Learning the cluster's initial alert URL is not a change, but an
+                // initial policy is, because it replaces the default on the hosts that are already running.
                 .filter(setting -> setting.generation() > 0
                         || setting.key() == SettingKey.POLICY
                         || change.before().setting(setting.key()).isPresent())
@@ -86,7 +85,10 @@ public final class ChangeNotices {
         return mustNotify ? change.before().setting(SettingKey.ALERTS) : Optional.empty();
     }
 
-    /** The first running host by name notifies. The host that made the change is skipped, unless it is alone. */
+    /**
+     * Returns whether this host notifies the previous URL. That is the job of the first running host by name, skipping
+     * the host that made the change unless it is the only one.
+     */
     private static boolean isNotifier(Membership.Change change, ClusterSetting setting) {
         String notifier = change.runningAgents().stream()
                 .filter(host -> !host.equals(setting.setBy()))

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.util.List;
 
 /**
- * Describes why an attempt to deliver an alert message has failed.
+ * Describes why an attempt to deliver a notification has failed.
  *
  * @param text the explanation for operators; never contains any part of the webhook URL, which is a secret
  * @param output the error output of a command; only root may see it, because it may quote a secret

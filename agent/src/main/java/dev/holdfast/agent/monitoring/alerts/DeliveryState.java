@@ -52,14 +52,14 @@ final class DeliveryState {
         }
     }
 
-    /** Returns false for a webhook that has been replaced, and is getting one last message. */
+    /** Returns false for a webhook that has been replaced, and is getting one last notification. */
     private boolean isCurrentReceiver(Receiver target) {
         return receiver.equals(Optional.of(target));
     }
 
     /**
-     * Stores the probe's result. Clears a delivery failure once any host has delivered a later message, so that this
-     * host can be the sender again.
+     * Stores the probe's result. Clears a delivery failure once any host has delivered a later notification, so that
+     * this host can be the sender again.
      */
     synchronized void updateFailures(Optional<DeliveryFailure> newProbeFailure, long lastSentByAnyHostMillis) {
         probeFailure = newProbeFailure.orElse(null);

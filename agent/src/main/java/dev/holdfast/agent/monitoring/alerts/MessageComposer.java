@@ -34,7 +34,7 @@ final class MessageComposer {
     private static final int MAX_LINE_LENGTH = 450;
     private static final int MAX_ITEMS = 3;
 
-    /** A failover belongs to the loss of a host unless it came this much earlier. */
+    /** A failover is attributed to the loss of a host unless it happened more than this long before that loss. */
     private static final Duration FAILOVER_SLACK = Duration.ofSeconds(10);
 
     private final Problems problems;
@@ -77,21 +77,21 @@ final class MessageComposer {
                 latest.description().title());
     }
 
-    /** Announces a completed recovery, along with the alerts that it has resolved and the problems that it has left. */
-    Draft recovery(List<Problem> unsent, List<Alert> over) {
+    /** Announces a completed recovery, along with the alerts that it has resolved and the problems that remain. */
+    Draft recovery(List<Problem> unsent, List<Alert> ended) {
         List<Event> recoveries =
                 history.notices().stream().filter(AlertPolicy::isRecovery).toList();
         addNotices(recoveries);
-        addResolved(over);
+        addResolved(ended);
         String title = recoveries.getLast().host() + " has recovered the Swarm";
         if (!unsent.isEmpty()) {
             addProblems(unsent, /* hasOwnTitle= */ false);
             return finish(
-                    AlertMessage.Kind.PROBLEM, levelOf(unsent.getFirst().finding()), title + describeLeftovers(unsent));
+                    AlertMessage.Kind.PROBLEM, levelOf(unsent.getFirst().finding()), title + describeRemainingProblems(unsent));
         }
         addStillOpen();
-        if (over.stream().anyMatch(MessageComposer::isAboutHost)) {
-            return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, resolvedTitle(over));
+        if (ended.stream().anyMatch(MessageComposer::isAboutHost)) {
+            return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, resolvedTitle(ended));
         }
         problems.firing().stream()
                 .filter(problem -> problem.present() && problem.finding().code() == FindingCode.HOST_UNREACHABLE)
@@ -101,13 +101,13 @@ final class MessageComposer {
     }
 
     /** Resolves alerts, and lists what is still open. It makes no claim about the rest of the cluster. */
-    Draft resolved(List<Alert> over) {
-        addResolved(over);
+    Draft resolved(List<Alert> ended) {
+        addResolved(ended);
         addStillOpen();
-        return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, resolvedTitle(over));
+        return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, resolvedTitle(ended));
     }
 
-    /** Announces failovers whose cause was over too soon to become an alert. */
+    /** Announces failovers whose cause ended too quickly to raise an alert. */
     Draft briefFailover() {
         lines.add(describeVips(history.failovers()));
         addStillOpen();
@@ -142,7 +142,7 @@ final class MessageComposer {
                     .filter(failover -> follows(failover, main, problems))
                     .toList();
             lines.add(lines.removeLast() + " " + describeVips(failovers));
-            if (!report.has(FindingCode.SWARM_NO_LEADER) && !report.presence().isCutOff()) {
+            if (!report.has(FindingCode.SWARM_NO_LEADER) && !report.presence().isIsolated()) {
                 lines.add(describeImpactOfLoss(main.finding(), hostIsDown));
             }
         }
@@ -181,12 +181,12 @@ final class MessageComposer {
         }
     }
 
-    private void addResolved(List<Alert> over) {
-        resolved.addAll(over);
-        Map<Boolean, List<Alert>> byKind = distinct(over).stream()
+    private void addResolved(List<Alert> ended) {
+        resolved.addAll(ended);
+        Map<Boolean, List<Alert>> byKind = distinct(ended).stream()
                 .collect(
                         Collectors.partitioningBy(alert -> describeReturn(alert).isPresent()));
-        boolean hasHost = over.stream().anyMatch(MessageComposer::isAboutHost);
+        boolean hasHost = ended.stream().anyMatch(MessageComposer::isAboutHost);
         lines.add(oneLine(byKind.getOrDefault(true, List.of()).stream().map(this::describeEnd)));
         List<Alert> others = byKind.getOrDefault(false, List.of());
         others.stream().limit(MAX_ITEMS).map(this::describeEnd).distinct().forEach(lines::add);
@@ -198,7 +198,9 @@ final class MessageComposer {
         }
     }
 
-    /** Prefers the history's sentence, which states the duration if an agent has measured it. */
+    /**
+     * Describes the end of an alert. The history's text is preferred, because it states the duration if that is known.
+     */
     private String describeEnd(Alert alert) {
         Optional<String> returned = describeReturn(alert);
         if (isAboutHost(alert) && returned.isEmpty()) {
@@ -217,8 +219,8 @@ final class MessageComposer {
         return Transition.describeReturn(alert.toFinding(), report.presence());
     }
 
-    private String resolvedTitle(List<Alert> over) {
-        List<String> hosts = over.stream()
+    private String resolvedTitle(List<Alert> ended) {
+        List<String> hosts = ended.stream()
                 .filter(alert -> isAboutHost(alert) && describeReturn(alert).isPresent())
                 .map(alert -> alert.toFinding().subject())
                 .sorted()
@@ -226,7 +228,7 @@ final class MessageComposer {
         if (hosts.size() > 1) {
             return "Resolved: " + TextFormat.joinWithAnd(hosts) + " are reachable again";
         }
-        List<Alert> alerts = distinct(over);
+        List<Alert> alerts = distinct(ended);
         Optional<Alert> host =
                 alerts.stream().filter(MessageComposer::isAboutHost).findFirst();
         if (host.isPresent()) {
@@ -267,7 +269,7 @@ final class MessageComposer {
                         : " (last known state)");
     }
 
-    /** A service's outage and its general problem are one item for the reader. */
+    /** Omits a service's outage if its general problem is listed too, because the reader sees them as one item. */
     private static List<Alert> distinct(List<Alert> alerts) {
         return alerts.stream()
                 .filter(alert -> !Problem.isOutage(alert.id())
@@ -279,7 +281,7 @@ final class MessageComposer {
         return alert.toFinding().code() == FindingCode.HOST_UNREACHABLE;
     }
 
-    /** A few findings get a line each. More share one, without their details. */
+    /** Returns one line for each finding or, if there are many, a single line with only their titles. */
     private static List<String> describe(List<Finding> findings) {
         return findings.size() < MAX_ITEMS
                 ? findings.stream().map(Finding::text).toList()
@@ -287,7 +289,7 @@ final class MessageComposer {
     }
 
     /** Returns the end of a recovery's title, such as ", but shop_db is still down". */
-    private static String describeLeftovers(List<Problem> unsent) {
+    private static String describeRemainingProblems(List<Problem> unsent) {
         List<String> names = unsent.stream()
                 .map(Problem::finding)
                 .filter(finding -> finding.code().isServiceFault())
@@ -309,7 +311,7 @@ final class MessageComposer {
                 + (allAreDown ? "down" : "unhealthy");
     }
 
-    /** Says how long the given failovers took, and which hosts own the VIPs unless that is clear from them. */
+    /** Describes how long the given failovers took, and which hosts own the VIPs unless that is clear from them. */
     private String describeVips(List<Failover> failovers) {
         failovers.forEach(failover -> noticeIds.add(failover.id()));
         Stream<String> moves = failovers.stream()
@@ -317,14 +319,14 @@ final class MessageComposer {
                 .map(failover -> failover.addresses() + " failed over to " + failover.host() + " in "
                         + TextFormat.preciseSeconds(failover.duration()) + ".");
         boolean isOwnerClear = failovers.size() == 1
-                && report.describeHolders().count() == 1
+                && report.describeOwners().count() == 1
                 && report.addresses().stream()
                         .anyMatch(vip -> vip.holder()
                                 .equals(Optional.of(failovers.getFirst().host())));
-        return oneLine(Stream.concat(moves, report.describeHolders().limit(isOwnerClear ? 0 : MAX_ITEMS)));
+        return oneLine(Stream.concat(moves, report.describeOwners().limit(isOwnerClear ? 0 : MAX_ITEMS)));
     }
 
-    /** Returns the remedy of the cause, and those of the obstacles among its effects. */
+    /** Returns the recommended actions for the cause, and for those of its visible effects that need their own. */
     private List<String> actions(Finding cause) {
         return cause.withVisibleEffects()
                 .filter(finding -> finding.equals(cause)

@@ -17,15 +17,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends alerts to one receiver (a webhook or a command). For each cluster update, a background job:
+ *
  * <ol>
- * <li>asks the {@link AlertPolicy} whether this host should send a message;
- * <li>if this host may be cut off, <em>probes</em> the receiver by opening a connection, and postpones all
- * messages if that fails;
- * <li>delivers the message, and records a receipt in the replicated history, so that no host repeats it.
+ *   <li>asks the {@link AlertPolicy} whether this host should send a notification;
+ *   <li>if this host may be isolated, <em>probes</em> the receiver by opening a connection, and postpones all
+ *       notifications if that fails;
+ *   <li>delivers the notification, and records a receipt in the replicated history, so that no host repeats it.
  * </ol>
  *
- * <p>Only one host of the cluster sends: the first by name whose {@link #status} shows no failure. Recording a
- * failure here therefore passes the role to the next host.
+ * <p>Only one host of the cluster sends: the first by name whose {@link #status} shows no failure. Recording a failure
+ * here therefore passes the role to the next host.
  *
  * <p>Any thread may call the methods. Only {@link #deliver} waits for the receiver.
  */
@@ -122,7 +123,7 @@ final class Notifier {
         return state.receiver();
     }
 
-    /** Returns whether, as of the latest update, no message is pending or likely to become due. */
+    /** Returns whether, as of the latest update, no notification is pending or likely to become due. */
     boolean isIdle() {
         return idle;
     }

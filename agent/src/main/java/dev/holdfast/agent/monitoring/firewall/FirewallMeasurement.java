@@ -58,7 +58,7 @@ final class FirewallMeasurement {
     private final Peers peers;
     private final List<LostPacket> lost = new CopyOnWriteArrayList<>();
 
-    /** Sentences for the operator on what could not be tested, and why. */
+    /** Notes for the operator that explain what could not be tested, and why. */
     private final Set<String> untestedNotes = new ConcurrentSkipListSet<>();
 
     /** The deduplication keys of the traffic that was tested with at least one host. */
@@ -144,7 +144,10 @@ final class FirewallMeasurement {
                 .toList();
     }
 
-    /** A port is measured once for each host, VRRP once for each interface and family. */
+    /**
+     * Returns the key under which traffic is tested only once per host. Ports are tested once in total, and VRRP once
+     * for each interface and address family.
+     */
     private static String deduplicationKey(RequiredTraffic traffic, int ifindex, IpFamily family) {
         return traffic.isVrrp() ? traffic.id() + " " + ifindex + " " + family : traffic.id();
     }

@@ -26,12 +26,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Decides which test packets {@link FirewallProbes} exchanges with another host. Targets come only
- * from this host's own configuration and networks, so a remote request cannot direct packets at an arbitrary
- * victim.
+ * Decides which test packets {@link FirewallProbes} exchanges with another host. Targets come only from this host's own
+ * configuration and networks, so a remote request cannot direct packets at an arbitrary victim.
  *
  * @param swarm the latest state of the local Docker daemon's Swarm, if known
- * @param reportedOverlayPort the overlay's port as the managers report it, for a host that can't ask Docker
+ * @param reportedOverlayPort the overlay's port as the managers report it, for a host that cannot ask Docker
  * @param interfaces this host's network interfaces
  */
 record FirewallProbePlan(
@@ -103,7 +102,7 @@ record FirewallProbePlan(
         return packets;
     }
 
-    /** Multicast is tested only on a link that the remote host shares. */
+    /** Returns the VRRP test packets. Multicast is tested only on a link that the remote host shares. */
     private Map<RequiredTraffic, ProbePacket> vrrpPackets(InetAddress local, InetAddress remote) {
         Map<RequiredTraffic, ProbePacket> packets = new LinkedHashMap<>();
         for (InstanceSpec spec : config.vrrp().specs()) {

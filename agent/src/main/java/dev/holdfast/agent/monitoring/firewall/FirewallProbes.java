@@ -25,12 +25,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Detects firewalls between hosts, by exchanging test packets with the other agents. {@code holdfast doctor} tests
- * all kinds of traffic, and the agent keeps testing that of the overlay networks.
+ * Detects firewalls between hosts, by exchanging test packets with the other agents. {@code holdfast doctor} tests all
+ * kinds of traffic, and the agent periodically tests the overlay network traffic.
  *
  * <p>A {@link FirewallMeasurement} sends a {@link PeerRequest.Probe} to the other agent each round. In round 0 the
- * responding agent opens its listening sockets. In every round it sends the requested test packets and replies
- * with the list of packets that it has received. No socket stays open between measurements.
+ * responding agent opens its listening sockets. In every round it sends the requested test packets and replies with the
+ * list of packets that it has received. No socket stays open between measurements.
  */
 public final class FirewallProbes {
 
@@ -45,8 +45,8 @@ public final class FirewallProbes {
     private final Supplier<Optional<Integer>> overlayPort;
 
     /**
-     * The sessions that other agents have opened. Each stays for its full lifetime, so their limit is also a rate
-     * limit.
+     * The sessions that other agents have opened. Each is kept for its full lifetime, so {@link #MAX_SESSIONS} also
+     * acts as a rate limit.
      */
     private final Map<SessionKey, ProbeSession> sessions = new HashMap<>();
 
@@ -67,7 +67,9 @@ public final class FirewallProbes {
         return new FirewallMeasurement(plan(), peers).run(cluster);
     }
 
-    /** Tests the overlay's packets in both directions, with one agent at its address in the Swarm. Blocks likewise. */
+    /**
+     * Tests overlay network traffic in both directions with one agent, at its Swarm address. Blocks for a few seconds.
+     */
     public OverlayOutcome measureOverlay(String agent, String address, Peers peers) {
         try {
             return new FirewallMeasurement(plan(), peers).runOverlay(agent, address);

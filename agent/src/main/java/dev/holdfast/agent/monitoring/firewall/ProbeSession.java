@@ -33,7 +33,7 @@ final class ProbeSession implements AutoCloseable {
         }
     }
 
-    /** Sends each packet whose traffic id is wanted. Does nothing after {@link #MAX_ATTEMPTS} calls. */
+    /** Sends each packet whose traffic ID is wanted. Does nothing after {@link #MAX_ATTEMPTS} calls. */
     void send(Predicate<String> wanted) {
         if (rounds++ < MAX_ATTEMPTS) {
             packets.forEach((traffic, packet) -> {

@@ -1,4 +1,7 @@
-/** Sends test packets between agents, so that {@code holdfast doctor} can report blocked traffic. */
+/**
+ * Detects firewalls between the hosts by sending test packets between their agents. {@code holdfast doctor} tests all
+ * required traffic, and the agent periodically tests the overlay network traffic. Start at {@code FirewallProbes}.
+ */
 @NullMarked
 package dev.holdfast.agent.monitoring.firewall;
 

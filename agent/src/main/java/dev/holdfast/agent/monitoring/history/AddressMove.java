@@ -15,10 +15,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * A VRRP instance on this host has entered or left the MASTER state, so its virtual addresses have moved.
- * {@link HistoryRecorder} batches simultaneous moves and turns them into history events.
+ * A VRRP instance on this host has entered or left the MASTER state, so its VIPs have moved. {@link HistoryRecorder}
+ * batches simultaneous moves and turns them into history events.
  *
- * @param taken true if this host took the addresses, false if it released them
+ * @param taken true if this host took over the VIPs, false if it released them
  * @param peerAddress the router from which the instance last received an advertisement before the transition
  * @param sinceLastAdvert the time since that advertisement
  * @param failingChecks describes this host's failing checks, if any; takes a lock, so it must not be called on the
@@ -41,7 +41,7 @@ public record AddressMove(
 
     private static final int MAX_LISTED_ADDRESSES = 3;
 
-    /** The reasons for leaving MASTER which imply that another router has the addresses now. */
+    /** The reasons for leaving MASTER which imply that another router has the VIPs now. */
     private static final Set<TransitionReason> YIELD_REASONS = EnumSet.of(
             TransitionReason.HIGHER_PRIORITY,
             TransitionReason.HIGHER_ADDRESS,
@@ -99,14 +99,17 @@ public record AddressMove(
         return first.toReleaseEvents(self, peer, vipText, key, age);
     }
 
-    /** Searches all moves, because an IPv6 instance knows only its peer's link-local address, which has no name. */
+    /**
+     * Returns the name of the other router. All moves are searched, because an IPv6 instance knows only its peer's
+     * link-local address, which has no name.
+     */
     private static Optional<String> findPeerName(List<AddressMove> moves, Map<InetAddress, String> names) {
         return moves.stream()
                 .flatMap(move -> move.peerAddress.map(ip -> names.get(ip.toInetAddress())).stream())
                 .findFirst();
     }
 
-    /** Returns up to two events: why this host gave up the addresses, and which host has them now. */
+    /** Returns up to two events: why this host gave up the VIPs, and which host has them now. */
     private List<LocalEvent> toReleaseEvents(
             String self, Optional<String> peer, String vipText, String key, Duration age) {
         List<LocalEvent> events = new ArrayList<>();
@@ -122,7 +125,7 @@ public record AddressMove(
         return List.copyOf(events);
     }
 
-    /** Returns why the addresses were released, or empty if the release needs no event of its own. */
+    /** Returns why the VIPs were released, or empty if the release needs no event of its own. */
     private Optional<String> describeReleaseCause() {
         Optional<String> failures = Optional.of(failingChecks.get())
                 .filter(checks -> !checks.isEmpty())

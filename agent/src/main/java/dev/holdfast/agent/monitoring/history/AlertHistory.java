@@ -17,7 +17,7 @@ import java.util.TreeMap;
  * @param expiring the open alerts whose receipt must be written again, before the log evicts it
  * @param lastSentMillis when the latest receipt was written, on the logical clock of the event log
  * @param notices the one-off events that have not been announced yet, oldest first
- * @param ends by key, the end of each problem that has not started again since
+ * @param ends the event that ended each problem, by key, unless the problem has started again
  * @param missedReturns the returns of hosts that were back before an alert about them could be sent
  * @param failovers the latest failover of each group of VIPs, unless it has been announced
  * @param clockMillis the current time on the logical clock of the event log, on which connected hosts agree
@@ -38,7 +38,7 @@ public record AlertHistory(
     /** Events that could not be announced within this time are only shown in the history. */
     private static final Duration MAX_AGE = Duration.ofMinutes(30);
 
-    /** A receipt is written again once this many entries follow it. */
+    /** An open alert's receipt is written again once this many entries follow it, so that it is never evicted. */
     private static final int RENEW_AFTER_ENTRIES = EventLog.MAX_ENTRIES_PER_HOST * 2 / 3;
 
     private static final int MAX_NOTICES = 50;

@@ -11,11 +11,14 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /**
- * Detects from the event log that all hosts were down at the same time, typically in a power failure. No agent was left
- * to see that as a problem, so it is announced afterwards.
+ * Detects from the event log that all hosts were down at the same time, typically in a power failure. No agent was
+ * running to report that outage, so it is announced afterward.
  */
 final class ClusterRestart {
-    /** How long to wait for the remaining hosts, and how far apart the starts may be unless the hosts have booted. */
+    /**
+     * How long to wait for the remaining hosts to start. It is also the maximum time between the agents' starts for
+     * them to count as one restart, unless all hosts have rebooted.
+     */
     private static final Duration START_WINDOW = Duration.ofMinutes(2);
 
     /** An older restart is ignored, because its event may have been evicted from the log. */
@@ -75,7 +78,10 @@ final class ClusterRestart {
                 Duration.ofMillis(Math.max(0, age))));
     }
 
-    /** Such an entry, written after the first host had started again, shows that one agent was running all along. */
+    /**
+     * Returns whether the entry was written by an agent run that preceded the unclean start. If such an entry is newer
+     * than the first host's restart, some agent was still running, so the hosts were never all down.
+     */
     private static boolean isFromEarlierRun(LogEntry entry, Map<String, LogEntry> uncleanStarts) {
         LogEntry start = uncleanStarts.get(entry.host());
         return start == null

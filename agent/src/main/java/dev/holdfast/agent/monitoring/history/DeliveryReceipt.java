@@ -13,11 +13,13 @@ import java.util.Optional;
  * from both sides of a network partition be merged.
  *
  * @param firing the alerts that were announced
- * @param resolved the ids of the alerts that were resolved
+ * @param resolved the IDs of the alerts that were resolved
  * @param notices the {@linkplain #id ids} of the one-off events that were announced
  */
 public record DeliveryReceipt(List<Alert> firing, List<String> resolved, List<Integer> notices) {
-    /** The most items of each kind in one log entry, so that a batch of entries fits into a peer message. */
+    /**
+     * The maximum number of items of each kind in one log entry, so that a batch of entries fits into a peer message.
+     */
     private static final int MAX_ITEMS = 6;
 
     private static final int MAX_TITLE_LENGTH = 120;
@@ -39,14 +41,14 @@ public record DeliveryReceipt(List<Alert> firing, List<String> resolved, List<In
             return Problem.keyOf(id);
         }
 
-        /** Returns as much of the problem's finding as the alert has recorded. */
+        /** Reconstructs the problem's finding, as far as the alert has recorded it. */
         public Finding toFinding() {
             Finding finding = Problem.findingOf(key(), title);
             return reporter.map(finding::asLocal).orElse(finding);
         }
     }
 
-    /** Returns a short id for the key of a one-off event, which is the same on all hosts. */
+    /** Returns a short ID for the key of a one-off event, which is the same on all hosts. */
     public static int id(String key) {
         return key.hashCode();
     }

@@ -5,9 +5,9 @@ import dev.holdfast.agent.runtime.text.TextFormat;
 import java.util.Optional;
 
 /**
- * The texts of an event. They are shown whole: no code may parse or cut them.
+ * The texts of an event. They are for display only, so code must not parse or split them.
  *
- * @param subject what the event is about, such as a host, some addresses or some services
+ * @param subject what the event is about, such as a host, VIPs or services
  * @param title a short statement without a final period
  * @param detail whole sentences that follow the title
  */

@@ -60,7 +60,7 @@ public record Event(
 
         /** A one-off announcement, such as a changed setting. */
         NOTICE(Level.INFO),
-        /** Holdfast has run a repair operation other than a force, such as restarting Docker. */
+        /** Holdfast has run a repair operation other than a forced recovery, such as restarting Docker. */
         ACTED(Level.INFO),
 
         /** A warning has persisted and needs an operator's attention. */

@@ -38,8 +38,9 @@ final class EventLog {
     private static final int MAX_ROUND_TRIPS = 2 * MAX_ENTRIES / MAX_ENTRIES_PER_MESSAGE + 1;
 
     /**
-     * How far a received time may be ahead of the wall clock, which may say 1970 after a boot. The limit moves on, so
-     * that new entries always come after forged ones, and evict them.
+     * How far a received time may be ahead of the wall clock. The limit is generous, because the wall clock may say
+     * 1970 after a boot. It advances with the wall clock, so that new entries always sort after forged ones, and
+     * eventually evict them.
      */
     private static final Duration MAX_LEAD = Duration.ofDays(200 * 365);
 
@@ -47,8 +48,8 @@ final class EventLog {
     private static final Duration MIN_CLOCK_STEP = Duration.ofSeconds(2);
 
     /**
-     * Identifies this agent process. A run's entries are replicated in order, so its latest time shows what a log
-     * lacks.
+     * Identifies this run of the agent. A run's entries are replicated in order, so the time of the latest one tells a
+     * peer which entries are missing.
      */
     private final String runId;
 
@@ -71,7 +72,7 @@ final class EventLog {
      * One message in the synchronization of two event logs.
      *
      * @param clock the sender's logical clock
-     * @param latestByRun for each run id, the logical time of the latest entry that the sender has
+     * @param latestByRun for each run ID, the logical time of the latest entry that the sender has
      * @param entries the oldest entries that the receiver lacks
      */
     record SyncMessage(long clock, Map<String, Long> latestByRun, List<LogEntry> entries) {}

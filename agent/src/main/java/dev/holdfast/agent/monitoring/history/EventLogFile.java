@@ -26,24 +26,24 @@ final class EventLogFile {
     /** The file is compacted when it would grow beyond this number of lines. */
     private static final long MAX_LINES = 2L * EventLog.MAX_ENTRIES;
 
-    /** Nothing is written below this much free space, which is reserved for the more important heal journal. */
+    /** Nothing is written below this much free space, which is reserved for the more important self-healing journal. */
     private static final long MIN_FREE_BYTES = 2 << 20;
 
     private final Path directory;
-    private final StateDirectory folder;
+    private final StateDirectory stateFiles;
     private List<LogEntry> saved = List.of();
     private long lineCount;
     private boolean failing;
 
     EventLogFile(Path directory) {
         this.directory = directory;
-        this.folder = StateDirectory.in(directory);
+        this.stateFiles = StateDirectory.in(directory);
     }
 
     /** Reads the stored entries, skipping lines that cannot be parsed. */
     List<LogEntry> load() {
         try {
-            String text = new String(folder.read(NAME).orElse(new byte[0]), StandardCharsets.UTF_8);
+            String text = new String(stateFiles.read(NAME).orElse(new byte[0]), StandardCharsets.UTF_8);
             lineCount = text.lines().count();
             saved = text.lines()
                     .limit(MAX_LINES)
@@ -76,10 +76,10 @@ final class EventLogFile {
                 throw new IOException("the disk is full");
             }
             if (failing || lineCount + unsaved.size() > MAX_LINES) {
-                folder.replace(NAME, (toJsonLines(entries) + "\n").getBytes(StandardCharsets.UTF_8));
+                stateFiles.replace(NAME, (toJsonLines(entries) + "\n").getBytes(StandardCharsets.UTF_8));
                 lineCount = entries.size();
             } else if (!unsaved.isEmpty()) {
-                folder.append(NAME, toJsonLines(unsaved));
+                stateFiles.append(NAME, toJsonLines(unsaved));
                 lineCount += unsaved.size();
             }
             saved = entries;
@@ -95,7 +95,7 @@ final class EventLogFile {
 
     private void onFailure(IOException e) {
         if (!failing) {
-            LOG.warn("Cannot save the history to {}: {}", folder.pathOf(NAME), StateDirectory.describeError(e));
+            LOG.warn("Cannot save the history to {}: {}", stateFiles.pathOf(NAME), StateDirectory.describeError(e));
         }
         failing = true;
     }

@@ -28,10 +28,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records the cluster's history, which {@code holdfast history}, the status page and the alerts read.
  *
- * <p>Each host writes its own address moves ({@link AddressMove}), its repairs, and the transitions of its problem
- * tracker to its {@link EventLog}. The log is saved and replicated, so that all
- * hosts derive the same {@link Timeline}. A background job does this work, and passes through the {@link State}s
- * in order.
+ * <p>Each host writes its own VIP moves ({@link AddressMove}), its repairs, and the transitions of its problem tracker
+ * to its {@link EventLog}. The log is saved and replicated, so that all hosts derive the same {@link Timeline}. A
+ * background job does this work, and passes through the {@link State}s in order.
  *
  * <p>All public methods may be called on any thread.
  */
@@ -55,7 +54,7 @@ public final class HistoryRecorder implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Short, because the hand-over of the virtual addresses waits for {@link #stop}. */
+    /** The timeout of {@link #stop}. It is short, because the handover of the VIPs at shutdown waits for it. */
     private static final Duration STOP_TIMEOUT = Duration.ofMillis(250);
 
     /**
@@ -74,7 +73,9 @@ public final class HistoryRecorder implements AutoCloseable {
     private final Timestamp started = HealClock.system().timestamp();
     private final OperationEvents operations = new OperationEvents();
 
-    /** Uses the boot clock, which keeps counting during a suspend, so that a suspend is not taken for a clock step. */
+    /**
+     * Uses the boot clock, which keeps counting during a suspend, so that a suspend is not mistaken for a clock step.
+     */
     private final EventLog log = new EventLog(
             Long.toHexString(ThreadLocalRandom.current().nextLong()),
             () -> new Timestamp(BootClock.nanos(), Instant.now()));
@@ -93,7 +94,7 @@ public final class HistoryRecorder implements AutoCloseable {
     private volatile Consumer<List<Finding>> resumed = _ -> {};
     private volatile @Nullable Timestamp stopRequestedAt;
 
-    /** The healer's latest world, whose journal has the repairs. */
+    /** The reconciler's latest world, which includes the journal of repairs. */
     private volatile Optional<World> world = Optional.empty();
 
     public HistoryRecorder(Path stateDir, Supplier<String> hostName, Supplier<Peers> peers, Scheduler scheduler) {
@@ -107,7 +108,7 @@ public final class HistoryRecorder implements AutoCloseable {
     /**
      * Starts the job. Must be called only once.
      *
-     * @param onResume receives the problems that were open when the previous run ended, if that was just now
+     * @param onResume receives the problems that were open when the previous run ended, if it ended only recently
      */
     public void start(Consumer<List<Finding>> onResume) {
         resumed = onResume;
@@ -120,14 +121,14 @@ public final class HistoryRecorder implements AutoCloseable {
         return log.timeline().events();
     }
 
-    /** Queues an address move for recording. Never blocks, so it may be called on the event loop. */
+    /** Queues a VIP move for recording. Never blocks, so it may be called on the event loop. */
     public void recordMove(AddressMove move) {
         if (moves.offer(move)) {
             job.wake();
         }
     }
 
-    /** Records the repairs in the healer's journal. Must be called every few seconds, and never blocks. */
+    /** Records the repairs in the self-healing journal. Must be called every few seconds, and never blocks. */
     public void recordRepairs(Optional<World> latest) {
         world = latest;
         job.wake();
@@ -240,7 +241,7 @@ public final class HistoryRecorder implements AutoCloseable {
         log.write(host, events);
     }
 
-    /** Removes the oldest move from the queue, along with the moves of the addresses that have moved with it. */
+    /** Removes the oldest move from the queue, along with the moves that belong to the same batch. */
     private List<AddressMove> removeOldestBatchOfMoves() {
         AddressMove oldest = moves.element();
         List<AddressMove> batch =

@@ -12,13 +12,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Something that one host has done or observed. The {@link EventLog} stores and replicates these, and
- * {@link Timeline} merges those of all hosts into the {@link Event}s that operators see.
+ * Something that one host has done or observed. The {@link EventLog} stores and replicates these, and {@link Timeline}
+ * merges those of all hosts into the {@link Event}s that operators see.
  *
  * @param key identifies the subject, as {@code TYPE/NAME}; the start and the end of a problem share a key
- * @param description the texts for the history; empty if the event is hidden, which means only tracked and replicated
+ * @param description the texts for the history; empty if the event is hidden, which means that it is replicated but
+ *     never shown
  * @param age the time between the event and its being written to the log
- * @param clientWait for a failover, the time from the last advert of the old holder to the take-over; otherwise zero
+ * @param clientWait for a failover, the time from the last advertisement of the previous MASTER to the takeover;
+ *     otherwise zero
  * @param receipt present if the event records the delivery of an alert to the receiver named by {@code key}
  */
 record LocalEvent(
@@ -39,7 +41,9 @@ record LocalEvent(
         ONE_OFF,
         /** The start of a problem, which other hosts may observe too. */
         START,
-        /** The same, seen while at least half of the hosts were lost. The observer may have been cut off. */
+        /**
+         * The start of a problem, seen while at least half of the hosts were lost. The observer may have been isolated.
+         */
         START_IN_MINORITY,
         /** The end of a problem. */
         END,
@@ -47,7 +51,7 @@ record LocalEvent(
         END_UNTIMED,
         /** The start of an agent shortly after its host has booted. */
         BOOT,
-        /** This host has yielded a virtual address to another host, which may record the same move. */
+        /** This host has yielded a VIP to another host, which may record the same move. */
         YIELD
     }
 
@@ -135,7 +139,7 @@ record LocalEvent(
                 transition.age());
     }
 
-    /** Returns as much of a problem's finding as its start has recorded. */
+    /** Reconstructs a problem's finding, as far as this start event has recorded it. */
     Optional<Finding> toFinding() {
         return description.map(text -> Problem.findingOf(key, text.title()));
     }
@@ -144,7 +148,7 @@ record LocalEvent(
         return key.equals(Problem.key(FindingCode.HOST_UNREACHABLE, host));
     }
 
-    /** Returns whether this host took over a virtual address from a MASTER that had stopped advertising. */
+    /** Returns whether this host took over a VIP from a MASTER that had stopped advertising. */
     boolean isFailover() {
         return clientWait.isPositive();
     }

@@ -10,7 +10,7 @@ import java.util.stream.LongStream;
  * on disk and replicated to other hosts in this form.
  *
  * @param host the host that wrote the entry
- * @param runId a random id of the agent process that wrote the entry
+ * @param runId a random ID of the agent process that wrote the entry
  * @param logicalTime when the entry was written, in milliseconds on the logical clock of the event log
  * @param writtenAt when the entry was written, by the host's wall clock
  * @param clockStep how far that wall clock had been stepped, for example by NTP, since the process started

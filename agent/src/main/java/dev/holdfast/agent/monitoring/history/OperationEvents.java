@@ -23,10 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * Turns the repairs in the healer's journal into history events, each only once.
- * Not thread-safe.
- */
+/** Turns the repairs in the self-healing journal into history events, each only once. Not thread-safe. */
 final class OperationEvents {
     /** Older operations are ignored: their events may have been evicted from the log, and would be recorded again. */
     private static final Duration MAX_OPERATION_AGE = Duration.ofHours(1);
@@ -34,16 +31,21 @@ final class OperationEvents {
     /** A recovery that has no outcome after this time is recorded as not completed. */
     private static final Duration MAX_RECOVERY_TIME = Duration.ofMinutes(15);
 
-    /** Pins that appear within this time after a force are attributed to its watchdog. */
+    /** Pins that appear within this time after a forced recovery are attributed to the pin watchdog. */
     private static final Duration WATCHDOG_TIME = Duration.ofMinutes(5);
 
-    /** After a start, Docker's state usually shows within this time what an interrupted operation has done. */
+    /**
+     * How long after the agent's start to wait for the result of an interrupted operation. Docker's state usually
+     * reveals it within this time.
+     */
     private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
 
     /** The event keys that the previous call has handled. After a restart, only the log prevents duplicates. */
     private Set<String> recordedOperationKeys = Set.of();
 
-    /** Returns events for the new operations in the heal journal, including one that a crash has interrupted. */
+    /**
+     * Returns events for the new operations in the self-healing journal, including one that a crash has interrupted.
+     */
     List<LocalEvent> collectNew(String self, World world, Timeline timeline) {
         List<LocalEvent> events = new ArrayList<>();
         Set<String> recentKeys = new HashSet<>();
@@ -99,8 +101,8 @@ final class OperationEvents {
     }
 
     /**
-     * Returns how the recovery that began with the given force has ended, or empty while that is open. A recovery that
-     * has stopped may still complete later, and then gets a second event.
+     * Returns how the recovery that began with the given force has ended, or empty while it is in progress. A recovery
+     * that has stopped may still complete later, and then gets a second event.
      */
     private static Optional<LocalEvent> findOutcome(
             ActionHistory.Entry force, String forceKey, String self, World world, Timeline timeline) {
@@ -154,9 +156,9 @@ final class OperationEvents {
     }
 
     /**
-     * Returns the pins that the watchdog has added after a force. The watchdog is a separate process that adds the
-     * pins even if the agent dies. It writes no journal, so its pins are inferred: they were planned and exist,
-     * although the agent has not added them.
+     * Returns the pins that the watchdog has added after a forced recovery. The watchdog is a separate process that
+     * adds the pins even if the agent dies. It writes no journal, so its pins are inferred: they were planned and
+     * exist, although the agent has not added them.
      */
     private static List<Operation.ServicePin> findWatchdogPins(ActionHistory.Entry entry, World world) {
         boolean isRecent = entry.endedAt().isYoungerThan(WATCHDOG_TIME, world.now());
@@ -185,7 +187,7 @@ final class OperationEvents {
                 .findFirst();
     }
 
-    /** Returns a container's name from the Docker restart that recorded it, or else its short id. */
+    /** Returns a container's name from the Docker restart that recorded it, or else its short ID. */
     private static String containerName(String id, World world) {
         Stream<StandaloneContainer> beforeRestarts = world.history().executed(Action.RESTART_DOCKER).reversed().stream()
                 .flatMap(entry -> ((Operation.RestartDocker) entry.operation()).containers().stream());
@@ -201,7 +203,8 @@ final class OperationEvents {
     /** Returns the history's sentence for a journal entry, or empty. */
     private static Optional<Description> describeEntry(String self, ActionHistory.Entry entry, World world) {
         Optional<String> description = describeOperation(entry.operation(), world);
-        // The later steps of a repair are retried at once, and a lasting failure is reported as a refusal.
+        // Failures in the later steps of a repair are not recorded, because the step is retried immediately. A
+        // persistent failure is reported as a blocked repair.
         boolean willBeRetried =
                 entry.result() == Result.FAILURE && entry.action().step() == Action.Step.CONTINUES;
         if (description.isEmpty() || willBeRetried) {

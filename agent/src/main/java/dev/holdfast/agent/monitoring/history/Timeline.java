@@ -22,22 +22,23 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Merges the {@link EventLog} entries of all hosts into the history that operators see, with one {@link Event}
- * for each occurrence. {@link #of} replays the entries in order; afterwards the timeline is immutable.
+ * Merges the {@link EventLog} entries of all hosts into the history that operators see, with one {@link Event} for each
+ * occurrence. {@link #of} replays the entries in order; afterwards the timeline is immutable.
  *
  * <p>Each host records the transitions of its own problem tracker. The first start and the first end of a problem are
- * shown. The problems that a host saw while it was cut off from the others are left out.
+ * shown. The problems that a host saw while it was isolated from the others are left out.
  *
- * <p>A host's wall clock may be wrong, so the hosts also share a logical clock in milliseconds. An entry is
- * often written some seconds after its event. Each entry therefore has three times:
+ * <p>A host's wall clock may be wrong, so the hosts also share a logical clock in milliseconds. An entry is often
+ * written some seconds after its event. Each entry therefore has three times:
+ *
  * <ul>
- * <li>{@link LogEntry#logicalTime}: when it was written, on the logical clock. This orders the replay.
- * <li>{@link LogEntry#eventTime}: when the event happened, on the logical clock. This orders the history.
- * <li>{@link #wallTimeOf}: when the event happened, on the writer's wall clock. This is displayed.
+ *   <li>{@link LogEntry#logicalTime}: when it was written, on the logical clock. This orders the replay.
+ *   <li>{@link LogEntry#eventTime}: when the event happened, on the logical clock. This orders the history.
+ *   <li>{@link #wallTimeOf}: when the event happened, on the writer's wall clock. This is displayed.
  * </ul>
  */
 final class Timeline {
-    /** If one host takes an address and another yields it within this time, both entries describe the same move. */
+    /** If one host takes over a VIP and another yields it within this time, both entries describe the same move. */
     private static final long SAME_MOVE_MILLIS = 2_000;
 
     /** A duration is shown only if the wall clocks and the logical clock agree on it within this tolerance. */
@@ -46,10 +47,16 @@ final class Timeline {
     /** The hosts notice the start and the end of a partition up to one poll apart. */
     private static final long PARTITION_SLACK_MILLIS = 10_000;
 
-    /** The limit for problems of services. Other problems get as much again, so that a lost host is still recorded. */
+    /**
+     * The maximum number of open problems above which no further service problems are recorded. Other problems have
+     * twice this limit, so that the loss of a host is still recorded when many services fail.
+     */
     private static final int MAX_OPEN_PROBLEMS = 40;
 
-    /** An agent that starts this soon after its last entry goes on with its open problems. Later, they may be long over. */
+    /**
+     * An agent that restarts within this time of its last entry resumes its open problems. After a longer break, they
+     * may have ended long ago.
+     */
     private static final long RESUME_MILLIS = 300_000;
 
     private final List<LogEntry> entries;
@@ -68,13 +75,15 @@ final class Timeline {
     /** For each host, the latest start of an agent whose previous run recorded no stop. */
     private final Map<String, LogEntry> uncleanStarts = new HashMap<>();
 
-    /** The latest move shown for each virtual address, by event key. */
+    /** The latest move shown for each VIP, by event key. */
     private final Map<String, LogEntry> lastMoves = new HashMap<>();
 
     /** The open problems, by key. */
     private final Map<String, Occurrence> openProblems = new HashMap<>();
 
-    /** An event, and the log entry that reported it. {@code failover} is positive if the address had no holder. */
+    /**
+     * An event, and the log entry that reported it. {@code failover} is positive if the VIP had no owner for that long.
+     */
     record Item(LogEntry source, Event event, Duration failover) {}
 
     /**
@@ -82,11 +91,11 @@ final class Timeline {
      *
      * @param start the entry that first reported it
      * @param observers the hosts whose running agent has reported it
-     * @param timekeepers the hosts that have watched it from its start, without a crash. Its duration is only known
-     *     while there is one
-     * @param titles its titles so far
+     * @param continuousObservers the hosts that have observed it since its start, without a crash or a reboot. Its
+     *     duration is only known while there is at least one
+     * @param titles the titles under which it has been shown
      */
-    private record Occurrence(LogEntry start, Set<String> observers, Set<String> timekeepers, Set<String> titles) {}
+    private record Occurrence(LogEntry start, Set<String> observers, Set<String> continuousObservers, Set<String> titles) {}
 
     private Timeline(List<LogEntry> entries) {
         this.entries = entries;
@@ -113,7 +122,8 @@ final class Timeline {
     /** Returns the events with which a host records the transitions of its tracker. */
     List<LocalEvent> toEvents(String host, Problems problems) {
         Set<String> open = openProblemsOn(host);
-        // Every service can have a problem, and these must not evict the moves and the repairs from the log.
+        // Limit the number of starts. Every service can have a problem at once, and those entries must not evict the
+        // VIP moves and the repairs from the log.
         List<Transition> all =
                 problems.transitions().stream().filter(Transition::isStart).toList();
         Predicate<Transition> ofService =
@@ -159,7 +169,7 @@ final class Timeline {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the problems with which a run of an agent goes on, if it starts at the given logical time. */
+    /** Returns the open problems that an agent resumes if it starts at the given logical time. */
     List<Finding> problemsToResume(String host, String runId, long time) {
         return openProblems.values().stream()
                 .filter(open -> open.observers().contains(host) && resumes(host, runId, time))
@@ -181,7 +191,10 @@ final class Timeline {
         }
     }
 
-    /** Shows the entry, unless it is hidden. What the other entries reveal may complete its description. */
+    /**
+     * Adds the entry to the history, unless it is hidden. {@code complete} amends its description with what the other
+     * entries reveal.
+     */
     private void addItem(LogEntry entry, UnaryOperator<Description> complete, Duration failover) {
         LocalEvent event = entry.event();
         event.description()
@@ -192,8 +205,11 @@ final class Timeline {
                         failover)));
     }
 
-    /** Returns whether the writer of the entry was cut off then: it ran, while it or a majority reported it as lost. */
-    private boolean wasCutOff(LogEntry entry) {
+    /**
+     * Returns whether the entry's writer was isolated at the time. That is the case if the writer was running, although
+     * it or a host in the majority had reported it as lost.
+     */
+    private boolean wasIsolated(LogEntry entry) {
         return wasLost(entry.host(), entry.eventTime() + PARTITION_SLACK_MILLIS)
                 || wasLost(entry.host(), entry.eventTime() - PARTITION_SLACK_MILLIS);
     }
@@ -234,7 +250,7 @@ final class Timeline {
                     complete = text -> text.and("Its previous run ended uncleanly, as in a power failure or a crash.");
                 }
                 if (!wasStopped || event.phase() == LocalEvent.Phase.BOOT) {
-                    openProblems.values().forEach(open -> open.timekeepers().remove(entry.host()));
+                    openProblems.values().forEach(open -> open.continuousObservers().remove(entry.host()));
                 }
             }
             case VIP_MOVED -> {
@@ -242,7 +258,7 @@ final class Timeline {
                     return;
                 }
                 lastMoves.put(event.key(), entry);
-                if (event.isFailover() && wasCutOff(entry)) {
+                if (event.isFailover() && wasIsolated(entry)) {
                     complete = text -> Description.of(
                             text.subject(), entry.host() + " claimed " + text.subject() + " while it was isolated");
                     failover = Duration.ZERO;
@@ -265,13 +281,13 @@ final class Timeline {
         LocalEvent event = entry.event();
         if (event.phase() == LocalEvent.Phase.START_IN_MINORITY
                 && !event.isAboutLossOf(entry.host())
-                && wasCutOff(entry)) {
+                && wasIsolated(entry)) {
             return;
         }
         Occurrence open = openProblems.computeIfAbsent(
                 event.key(), _ -> new Occurrence(entry, new HashSet<>(), new HashSet<>(), new HashSet<>()));
         if (Math.abs(entry.eventTime() - open.start().eventTime()) <= PARTITION_SLACK_MILLIS) {
-            open.timekeepers().add(entry.host());
+            open.continuousObservers().add(entry.host());
         }
         // A host reports a second start when the problem has become worse.
         boolean isWorse = !open.observers().add(entry.host());
@@ -280,7 +296,7 @@ final class Timeline {
         }
     }
 
-    /** Shows the end of a problem. Its start may come from a host with another wall clock. */
+    /** Adds the end of a problem to the history. Its start may come from a host with a different wall clock. */
     private void processEnd(LogEntry end) {
         Occurrence open = openProblems.get(end.event().key());
         if (open == null || !open.observers().contains(end.host())) {
@@ -293,7 +309,7 @@ final class Timeline {
         boolean clocksAgree =
                 duration.isPositive() && Math.abs(logicalMillis - duration.toMillis()) <= CLOCK_TOLERANCE_MILLIS;
         boolean wasWatched = end.event().phase() == LocalEvent.Phase.END
-                && !open.timekeepers().isEmpty();
+                && !open.continuousObservers().isEmpty();
         String after = clocksAgree && wasWatched ? " after " + TextFormat.duration(duration) : "";
         String title = end.event().kind().isReturn() ? titleOf(end) + after : "Resolved" + after + ": " + titleOf(end);
         addItem(end, text -> Description.of(text.subject(), title), Duration.ZERO);

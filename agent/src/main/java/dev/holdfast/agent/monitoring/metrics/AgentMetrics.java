@@ -38,9 +38,10 @@ public final class AgentMetrics {
     /**
      * Creates the registry. All suppliers are called at each scrape.
      *
-     * @param source the agent's status, or empty if the agent does not respond, which omits the meters that depend
-     *     on it
-     * @param findings the problem tracker's latest findings of this host and between the hosts, if it has current ones
+     * @param source the agent's status, or empty if the agent does not respond, which omits the meters that depend on
+     *     it
+     * @param findings the problem tracker's latest findings about this host and the cluster, or empty if they are out
+     *     of date
      * @param keepalivedNames whether to export the metric names of keepalived-exporter as well
      */
     public AgentMetrics(

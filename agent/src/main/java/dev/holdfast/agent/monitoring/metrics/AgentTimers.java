@@ -16,14 +16,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the durations of healing actions, health checks and Docker API requests in Micrometer {@link Timer}s.
+ * Records the durations of self-healing actions, health checks and Docker API requests in Micrometer {@link Timer}s.
  * Thread-safe.
  *
- * <p>The registry is created only at the first scrape, so that loading Micrometer neither slows the agent's start
- * nor costs memory on hosts that are never scraped. Until then, a limited number of samples is buffered.
+ * <p>The registry is created only at the first scrape, so that loading Micrometer neither slows the agent's start nor
+ * costs memory on hosts that are never scraped. Until then, a limited number of samples is buffered.
  */
 public final class AgentTimers {
-    /** The limit applies to each series, so that frequent Docker polls cannot crowd out a rare healing action. */
+    /** The limit applies to each series, so that frequent Docker polls cannot crowd out a rare self-healing action. */
     static final int MAX_BUFFERED_SAMPLES = 100;
 
     private static final String CHECK_DURATION = "holdfast.tracker.check.duration";
@@ -42,7 +42,7 @@ public final class AgentTimers {
         }
     }
 
-    /** Records a healing action that has ended or was cancelled. */
+    /** Records a self-healing action that has ended or was cancelled. */
     public void recordAction(Action action, Result result, Duration duration) {
         List<String> tags = List.of("action", action.label(), "result", result.label());
         record(
@@ -61,7 +61,7 @@ public final class AgentTimers {
                 duration);
     }
 
-    /** Records a request to Docker. The endpoint becomes a tag, so it must not contain ids or names. */
+    /** Records a request to Docker. The endpoint becomes a tag, so it must not contain IDs or names. */
     public void recordDockerRequest(String method, String endpoint, ApiReply<?> reply, Duration duration) {
         String result = switch (reply) {
             case ApiReply.Ok<?> _ -> "success";

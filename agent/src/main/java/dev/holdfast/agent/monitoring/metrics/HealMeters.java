@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Meters for the Swarm's state from this node's point of view, and for the healer's decisions and actions. */
+/** Meters for the Swarm's state from this node's point of view, and for the decisions and actions of self-healing. */
 final class HealMeters extends SnapshotMeters<HealerStatus> {
     /**
      * The actions that restore access to services. They are counted in {@code holdfast.swarm.service.repairs}. All other

@@ -27,7 +27,10 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
                         .flatMap(status -> problemRows(scrape.findings().orElseGet(() -> failedChecks(status)))));
     }
 
-    /** Without the tracker, only its own failure is known. */
+    /**
+     * Returns the findings about failing background tasks. They are the fallback when the problem tracker has no
+     * current result, because they explain why.
+     */
     private static List<Finding> failedChecks(AgentStatus status) {
         return HostFindings.of(status).stream()
                 .filter(finding -> finding.code() == FindingCode.CHECK_FAILED)
@@ -60,7 +63,10 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
                         Stream.of(problemRow(excess, code, "(others)", /* host= */ "")));
     }
 
-    /** A cluster-wide problem must have the same labels on every agent that reports it, or it would alert repeatedly. */
+    /**
+     * Returns the value of the {@code host} label. It is empty for a cluster-wide problem, which must have the same
+     * labels on every agent, or Prometheus would raise one alert for each.
+     */
     private static String affectedHost(Finding finding) {
         return finding.code().scope() == FindingCode.Scope.HOST ? finding.host().orElse("") : "";
     }

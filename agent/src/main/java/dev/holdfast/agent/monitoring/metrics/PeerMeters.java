@@ -5,7 +5,7 @@ import dev.holdfast.peer.PeerRefusal;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Meters for the TLS channel between the agents: members, connections, requests and refusals. */
+/** Meters for the TLS channel between the agents: members, connections, requests and rejections. */
 final class PeerMeters extends SnapshotMeters<PeersStatus> {
     PeerMeters() {
         gauge(

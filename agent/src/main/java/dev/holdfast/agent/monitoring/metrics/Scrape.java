@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * The data from which {@link AgentMetrics} updates all meters for one Prometheus scrape.
  *
- * @param findings those of this host and between the hosts; empty before the first poll, or if polls fail
+ * @param findings the findings about this host and the cluster; empty before the first poll, or if polls fail
  * @param status the agent's status; empty if its event loop does not respond
  */
 record Scrape(Optional<List<Finding>> findings, Optional<AgentStatus> status) {

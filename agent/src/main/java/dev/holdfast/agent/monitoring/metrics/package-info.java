@@ -1,6 +1,6 @@
 /**
- * The agent's Prometheus metrics. {@code AgentMetrics} owns the Micrometer registry, and each {@code *Meters}
- * class defines the meters of one area.
+ * The agent's Prometheus metrics. Start at {@code AgentMetrics}, which owns the Micrometer registry. Each
+ * {@code *Meters} class defines the meters of one area.
  */
 @NullMarked
 package dev.holdfast.agent.monitoring.metrics;

@@ -20,11 +20,14 @@ import java.util.stream.Stream;
 
 /**
  * Remembers when each host last changed its state and which services it ran, so that the {@link ProblemTracker} can
- * tell the passing effects of a reboot or a failure from unrelated errors. Not thread-safe.
+ * tell the transient effects of a reboot or a failure from unrelated errors. Not thread-safe.
  */
 final class HostChanges {
 
-    /** These name one host, but describe its connection to the others, which a change of either side can disturb. */
+    /**
+     * The findings that name one host but describe its connection to the others, so a change on any host can cause
+     * them.
+     */
     private static final Set<FindingCode> BETWEEN_HOSTS = Set.of(
             FindingCode.SWARM_NO_LEADER,
             FindingCode.NODE_DOWN,
@@ -37,7 +40,7 @@ final class HostChanges {
     /** The latest list of the services. It is kept while no manager reports one. */
     private List<Service> services = List.of();
 
-    private record State(boolean answers, boolean inMaintenance, Optional<SwarmState> docker) {
+    private record State(boolean responds, boolean inMaintenance, Optional<SwarmState> docker) {
         static State of(Agent agent) {
             return new State(
                     agent.isResponding(),
@@ -46,19 +49,20 @@ final class HostChanges {
         }
 
         boolean isInService() {
-            return answers && !inMaintenance && !docker.equals(Optional.of(SwarmState.DOCKER_DOWN));
+            return responds && !inMaintenance && !docker.equals(Optional.of(SwarmState.DOCKER_DOWN));
         }
     }
 
     /**
-     * One host.
+     * What is known about one host.
      *
-     * @param services the services that have tasks or data on the host, or had until it was last disturbed
+     * @param services the services that have tasks or data on the host. While the host is out of service or has just
+     *     changed, this also includes those that it had before
      * @param affectsAllServices whether services on other hosts may fail because of this one, too
      */
     private record Host(State state, Timestamp changedAt, Set<String> services, boolean affectsAllServices) {}
 
-    /** Creates an instance for which a change has effects during the given time. */
+    /** Creates an instance that allows each change the given time to settle. */
     HostChanges(Duration settleTime) {
         this.settleTime = settleTime;
     }
@@ -82,14 +86,15 @@ final class HostChanges {
         List<Service> own = services.stream()
                 .filter(service -> Stream.concat(service.hosts().stream(), service.dataHosts().stream())
                                 .anyMatch(nodeNames::contains)
-                        // Tasks may end shortly before the host is seen to go down.
+                        // Keep the services that the host had before, because tasks may end shortly before it is seen
+                        // to go down.
                         || (before.services().contains(service.name()) && (disturbed || isDown(service))))
                 .toList();
-        // The clients of a service, wherever they run, may crash until that service is back from planned work.
+        // While a planned absence takes a service down, its clients on any host may crash too.
         boolean isPlanned = agent.isInMaintenance() || agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK);
         boolean affectsAllServices = before.affectsAllServices()
                 || recovering
-                || report.presence().missesMajority()
+                || report.presence().isMajorityMissing()
                 || (isPlanned && own.stream().anyMatch(HostChanges::isDown));
         return new Host(
                 state,
@@ -98,7 +103,9 @@ final class HostChanges {
                 disturbed && affectsAllServices);
     }
 
-    /** The Swarm may know a host under another name. */
+    /**
+     * Returns the agent's name and the host names of its nodes, because the Swarm may know a host under another name.
+     */
     private static Set<String> findNodeNames(Agent agent, ClusterReport report) {
         Stream<String> inSwarm = report.presence()
                 .views()
@@ -113,9 +120,9 @@ final class HostChanges {
                 || (service.hosts().isEmpty() && service.state() != ServiceList.State.IDLE);
     }
 
-    /** Returns whether the finding may be a passing effect of a recent change. */
+    /** Returns whether the finding may be a transient effect of a recent change. */
     boolean mayExplain(Finding finding, Timestamp now) {
-        // No change in the cluster explains a fault of one agent, such as an invalid file.
+        // A change in the cluster never explains a fault of a single agent, such as an invalid configuration file.
         return finding.code().scope() != FindingCode.Scope.HOST
                 && hosts.entrySet().stream()
                         .filter(host -> host.getValue().changedAt().isYoungerThan(settleTime, now))
@@ -130,7 +137,7 @@ final class HostChanges {
         if (services.stream().anyMatch(service -> service.name().equals(subject))) {
             return host.affectsAllServices() || host.services().contains(subject);
         }
-        // Every host has a part in the remaining subjects, such as a VIP or the whole Swarm.
+        // Any host can affect a subject that is not a host, such as a VIP or the whole Swarm.
         return subject.equals(name) || !hosts.containsKey(subject);
     }
 }

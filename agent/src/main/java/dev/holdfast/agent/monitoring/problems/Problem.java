@@ -8,18 +8,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A finding and its course, as the {@link ProblemTracker} holds it.
+ * A finding that the {@link ProblemTracker} follows over time.
  *
  * @param finding the latest finding
  * @param cause its root cause with all effects, which may be the finding itself
  * @param since when the problem began
- * @param present whether the latest report has it. If not, it is ending or can't be measured now
- * @param goneSince since when it has been measured to be gone
- * @param relapse whether it had fired and was resolved shortly before
- * @param continuous whether it has been present since it began, as far as this agent could see. Otherwise the time
- *     since then is not its duration
- * @param outage whether it follows only the time in which a service serves nobody. That is tracked beside the
- *     service's general problem, so that it is news even while that one is open
+ * @param present whether the latest report contains the finding. If not, the problem is ending or cannot be measured
+ * @param goneSince when a report first confirmed that the problem was gone
+ * @param relapse whether the problem has come back shortly after it was resolved
+ * @param continuous whether the problem has been present without a gap, as far as this agent could see. Otherwise its
+ *     duration is unknown
+ * @param outage whether this tracks a service's total outage. An outage is tracked separately from the service's
+ *     general problem, so that it causes a new alert even if the service was already degraded
  */
 public record Problem(
         Finding finding,
@@ -34,19 +34,22 @@ public record Problem(
 
     private static final String OUTAGE_PREFIX = "outage/";
 
-    /** The stages of a problem, as in Prometheus. */
+    /** The stages of a problem, modeled on those of a Prometheus alert. */
     public enum Stage {
-        /** It is expected, or adds nothing to its cause. Its delay does not run. */
+        /** The problem is expected, or adds nothing to its root cause. The delay before it fires has not started. */
         MUTED,
-        /** It has not yet lasted long enough to be reported. */
+        /** The problem has not yet lasted long enough to be reported. */
         PENDING,
-        /** It has lasted for its delay. It keeps firing through short gaps, and while it can't be measured. */
+        /** The problem has outlasted its delay. It keeps firing through short gaps, and while it cannot be measured. */
         FIRING,
-        /** It has fired and is over. It is remembered for a while, in case it comes back. */
+        /** The problem has fired and ended. It is remembered for a while, in case it comes back. */
         RESOLVED
     }
 
-    /** Returns the key. The same fault on several hosts is one problem, and so are all faults of one service. */
+    /**
+     * Returns the key that identifies a problem. The same fault on several hosts has one key, and so do all faults of
+     * one service.
+     */
     public static String key(FindingCode code, String subject) {
         return (code.isServiceFault() ? FindingCode.SERVICE_DEGRADED : code).label() + "/" + subject;
     }
@@ -72,7 +75,7 @@ public record Problem(
         return key(finding.code(), finding.subject());
     }
 
-    /** Returns the key, made unique among the tracked problems. */
+    /** Returns a unique ID: the {@link #key}, with a prefix if this is an outage. */
     public String id() {
         return id(finding, outage);
     }
@@ -85,7 +88,7 @@ public record Problem(
         return stage == Stage.FIRING;
     }
 
-    /** Returns whether it follows from another problem. Each lost host counts as a cause. */
+    /** Returns whether this problem is caused by another one. A lost host is never an effect of another lost host. */
     public boolean isEffect() {
         return finding.code() != cause.code();
     }

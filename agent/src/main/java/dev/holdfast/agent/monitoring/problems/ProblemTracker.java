@@ -27,25 +27,37 @@ import java.util.stream.Stream;
  */
 public final class ProblemTracker {
 
-    /** The status page polls every second. That must not turn blips into alerts that only fire while it is open. */
+    /**
+     * The minimum time between two steps. The status page polls every second, which must not turn brief glitches into
+     * alerts that fire only while the page is open.
+     */
     private static final Duration MIN_STEP = Duration.ofSeconds(4);
 
-    /** How long a host must be silent. This is longer than the restart of an agent. */
+    /** How long a host must be unreachable before that fires. This is longer than the restart of an agent takes. */
     private static final Duration HOST_DELAY = Duration.ofSeconds(14);
 
-    /** The delay for errors, which outlasts an election, a typical deployment, or Docker's first health check. */
+    /**
+     * How long an error must last before it fires. This is longer than an election, a typical deployment, or the wait
+     * for Docker's first health check.
+     */
     private static final Duration ERROR_DELAY = Duration.ofSeconds(39);
 
     /** The delay for warnings, and for errors that concern a host whose state has changed within this time. */
     private static final Duration LONG_DELAY = Duration.ofMinutes(2);
 
-    /** How long a problem must be gone to be resolved. A shorter gap does not restart its delay either. */
+    /**
+     * How long a problem must be gone before it is resolved. A shorter gap also leaves a pending problem's delay
+     * running.
+     */
     private static final Duration RESOLVE_DELAY = Duration.ofSeconds(29);
 
-    /** How long after its end a problem is not yet trusted to stay away. */
+    /**
+     * How long a problem stays in {@link Problems} after it has gone, in case it returns. Its alert stays open
+     * meanwhile.
+     */
     private static final Duration PROBATION = Duration.ofSeconds(59);
 
-    /** The same after a relapse, so that a fault that comes and goes counts as one incident. */
+    /** Replaces {@link #PROBATION} after a relapse, so that a flapping fault counts as one incident. */
     private static final Duration LONG_PROBATION = Duration.ofMinutes(5);
 
     /** Bounds the memory, because other hosts choose the subjects of their findings. */
@@ -56,18 +68,18 @@ public final class ProblemTracker {
     /** The title with which each firing problem began, by key, so that it ends under the same name. */
     private final Map<String, String> firstTitles = new HashMap<>();
 
-    /** The problems from the agent's previous run that this run has neither seen nor found to be gone. */
+    /** The problems from the agent's previous run that this run has neither seen again nor confirmed to be gone. */
     private final Set<String> resumedIds = new HashSet<>();
 
-    /** For each problem, the hosts that were answering when it was last reported. */
-    private final Map<String, Set<String>> answeringHosts = new HashMap<>();
+    /** For each problem, the hosts that were responding when it was last reported. */
+    private final Map<String, Set<String>> respondingHosts = new HashMap<>();
 
     private final HostChanges hostChanges = new HostChanges(LONG_DELAY);
 
     private Optional<Timestamp> startedAt = Optional.empty();
     private Optional<Timestamp> steppedAt = Optional.empty();
 
-    /** Takes over problems that fired before a restart, so that they neither start again nor end unnoticed. */
+    /** Resumes the problems that were firing before a restart, so that they neither start again nor end unnoticed. */
     public void resume(List<Finding> open, Timestamp now) {
         for (Finding finding : open) {
             Problem problem = new Problem(
@@ -84,7 +96,8 @@ public final class ProblemTracker {
             firstTitles.put(problem.id(), finding.title());
             resumedIds.add(problem.id());
             if (finding.code().isServiceFault()) {
-                // The history does not say whether it was an outage. If not, this one ends unnoticed.
+                // The history does not record whether the service had an outage, so assume that it did. If it did not,
+                // this extra problem ends without a transition.
                 problems.put(Problem.id(finding, /* outage= */ true), problem.asOutage());
             }
         }
@@ -109,16 +122,16 @@ public final class ProblemTracker {
         hostChanges.update(report, now);
         Map<String, Problem> reported = new LinkedHashMap<>();
         for (Finding cause : report.problems()) {
-            // Of several findings for one problem, the visible one speaks for it.
+            // If several findings map to the same problem, the first one wins, so list the visible ones first.
             Stream.concat(cause.withVisibleEffects(), cause.effects().stream())
-                    // A problem that has become a note ends, unless it is a note only for now.
+                    // A finding that has become a note ends its problem, unless it is only a temporary note.
                     .filter(finding -> finding.isProblem() || finding.temporary())
                     .flatMap(finding -> observe(finding, cause, presence, now))
                     .forEach(problem -> reported.putIfAbsent(problem.id(), problem));
         }
-        Set<String> answering = presence.reports().map(HostReport::node).collect(Collectors.toSet());
-        reported.keySet().forEach(id -> answeringHosts.put(id, answering));
-        problems.forEach((key, problem) -> reported.computeIfAbsent(key, _ -> miss(problem, report, now)));
+        Set<String> responding = presence.reports().map(HostReport::node).collect(Collectors.toSet());
+        reported.keySet().forEach(id -> respondingHosts.put(id, responding));
+        problems.forEach((key, problem) -> reported.computeIfAbsent(key, _ -> advanceAbsent(problem, report, now)));
         List<Transition> transitions = reported.values().stream()
                 .filter(problem -> problem.isFiring() != wasFiring(problem.id()))
                 // An outage is only reported separately if it makes an open problem worse.
@@ -133,7 +146,7 @@ public final class ProblemTracker {
         transitions.forEach(
                 transition -> firstTitles.putIfAbsent(transition.problem().key(), transition.title()));
         firstTitles.keySet().removeIf(key -> !wasFiring(key));
-        answeringHosts.keySet().retainAll(problems.keySet());
+        respondingHosts.keySet().retainAll(problems.keySet());
         resumedIds.retainAll(problems.values().stream()
                 .filter(problem -> !problem.present() && problem.goneSince().isEmpty())
                 .map(Problem::id)
@@ -145,14 +158,14 @@ public final class ProblemTracker {
         return problems.containsKey(key) && problems.get(key).isFiring();
     }
 
-    /** Advances the problems that a finding of the report stands for. */
+    /** Advances the problems for a reported finding: its general problem and, if it is one, the service's outage. */
     private Stream<Problem> observe(Finding finding, Finding cause, Presence presence, Timestamp now) {
         Problem general = observe(finding, cause, /* outage= */ false, presence, now);
         if (!finding.outage() && finding.code() != FindingCode.DATA_HOST_UNAVAILABLE) {
             return Stream.of(general);
         }
         Problem outage = observe(finding, cause, /* outage= */ true, presence, now);
-        // The first notification covers both.
+        // If the general problem starts firing now, the outage does too, so that one notification covers both.
         boolean startsNow = general.isFiring() && !wasFiring(general.id());
         return Stream.of(general, startsNow ? outage.inStage(Stage.FIRING) : outage);
     }
@@ -166,12 +179,12 @@ public final class ProblemTracker {
                 .filter(_ -> finding.code() == FindingCode.HOST_UNREACHABLE)
                 .flatMap(presence::findLossOf)
                 .map(time -> now.minus(time.until(presence.now())));
-        // An effect outlasts its cause by some seconds, so its delay starts only when it is no longer muted.
+        // An effect outlasts its cause by a few seconds, so its delay only starts once it is no longer muted.
         Timestamp since = before.filter(_ -> stage == Stage.PENDING || stage == Stage.FIRING)
                 .map(Problem::since)
                 .orElse(now);
         Timestamp began = Timestamp.earlier(since, lostAt.orElse(now));
-        // A problem that fires stays what it was while it is a temporary note.
+        // While its finding is a temporary note, a firing problem is kept as if it could not be measured.
         if (stage == Stage.FIRING && !finding.isProblem()) {
             return before.orElseThrow().absent(Optional.empty());
         }
@@ -191,11 +204,14 @@ public final class ProblemTracker {
         return problem.inStage(began.hasReachedAge(delay, now) ? Stage.FIRING : Stage.PENDING);
     }
 
-    /** An effect is only reported if it is an error that adds to its cause, or a blocked repair. */
+    /**
+     * Returns whether the problem must not fire. An effect only fires if it adds information to its cause, and is
+     * either an error or a blocked repair.
+     */
     private static boolean isMuted(Problem problem, Presence presence) {
         Finding finding = problem.finding();
-        if (!finding.isProblem() || presence.isCutOff()) {
-            // To a host that is cut off, everything looks broken.
+        if (!finding.isProblem() || presence.isIsolated()) {
+            // From an isolated host everything looks broken, so it only reports the isolation itself.
             return !finding.isProblem() || finding.code() != FindingCode.HOST_UNREACHABLE;
         }
         boolean matters = finding.isError() || finding.code() == FindingCode.REPAIR_BLOCKED;
@@ -208,23 +224,24 @@ public final class ProblemTracker {
                 && wasFiring(Problem.key(problem.cause().code(), problem.cause().subject()));
         Duration usual = finding.isError() && !hostChanges.mayExplain(finding, now) ? ERROR_DELAY : LONG_DELAY;
         return switch (finding.code()) {
-            // The one has happened, and the other is of use only before the node returns.
+            // A shared volume has already happened, and the warning about an unprotected node is only useful before
+            // that node returns.
             case VOLUME_SHARED, NODE_RETURN_UNPROTECTED -> Duration.ZERO;
-            // These already allow for Holdfast's own retries, and the Swarm is broken until someone acts.
+            // These findings already allow time for Holdfast's retries, and the Swarm stays broken until someone acts.
             case RECOVERY_FAILED, RECOVERY_INCOMPLETE -> Duration.ZERO;
-            // Waiting cannot fix these while the hosts are down.
+            // There is no point in waiting if too many managers are known to be down.
             case SWARM_NO_LEADER, REPAIR_BLOCKED ->
-                causeFires && (presence.missesMajority() || presence.missesAllManagers()) ? Duration.ZERO : usual;
-            // A service waits for a living host if that was drained, which may come before its maintenance.
+                causeFires && (presence.isMajorityMissing() || presence.areAllManagersDown()) ? Duration.ZERO : usual;
+            // Unless its cause is already firing, the host may only have been drained in preparation for maintenance.
             case DATA_HOST_UNAVAILABLE -> causeFires ? Duration.ZERO : LONG_DELAY;
-            // The host is heard in some way, or this agent has just started and has yet to hear it.
+            // The host still shows signs of life, or this agent has just started and has not connected to it yet.
             case HOST_UNREACHABLE -> LONG_DELAY;
             default -> usual;
         };
     }
 
-    /** Advances a problem that the report lacks. */
-    private Problem miss(Problem problem, ClusterReport report, Timestamp now) {
+    /** Advances a problem whose finding is missing from the report. */
+    private Problem advanceAbsent(Problem problem, ClusterReport report, Timestamp now) {
         if (problem.isFiring() && (!canMeasure(problem.finding(), report) || mayBeHidden(problem, report))) {
             return problem.absent(Optional.empty());
         }
@@ -233,7 +250,8 @@ public final class ProblemTracker {
     }
 
     private boolean isForgotten(Problem problem, Timestamp now) {
-        // A host that is only away for moments is still on probation, unlike one that this agent had yet to meet.
+        // Remember a host that was briefly unreachable, in case it is flapping. That does not apply if it was only
+        // missing from the first report, because this agent had not connected to it yet.
         Duration hostProbation = startedAt.equals(Optional.of(problem.since())) ? Duration.ZERO : PROBATION;
         return switch (problem.stage()) {
             case MUTED -> !problem.present();
@@ -246,15 +264,16 @@ public final class ProblemTracker {
     }
 
     /**
-     * Returns whether the problem may only have disappeared because a host stopped answering at the same time. Warnings
-     * and comparisons between hosts can depend on any host's report. A host that was already lost does not matter.
+     * Returns whether the problem may only have disappeared because a host stopped responding at the same time.
+     * Warnings and comparisons between hosts can depend on any host's report. A host that was already lost does not
+     * matter.
      */
     private boolean mayBeHidden(Problem problem, ClusterReport report) {
         Finding finding = problem.finding();
         if (problem.goneSince().isPresent()) {
             return false;
         }
-        Set<String> sources = answeringHosts.get(problem.id());
+        Set<String> sources = respondingHosts.get(problem.id());
         if (sources == null) {
             return mayBeHiddenByAnyHost(finding, report);
         }
@@ -263,7 +282,10 @@ public final class ProblemTracker {
         return dependsOnAllHosts && sources.stream().anyMatch(host -> isSilent(host, report));
     }
 
-    /** The same for a problem that this run has never seen, so that any silent host may be the other party. */
+    /**
+     * Like {@link #mayBeHidden}, but for a problem that this run has never seen. It is unknown which hosts were
+     * involved, so any missing report may be hiding it.
+     */
     static boolean mayBeHiddenByAnyHost(Finding finding, ClusterReport report) {
         return isConflict(finding) && report.presence().lacksReports();
     }
@@ -276,32 +298,33 @@ public final class ProblemTracker {
     static boolean canMeasure(Finding finding, ClusterReport report) {
         Presence presence = report.presence();
         String subject = finding.subject();
-        boolean reporterAnswers =
+        boolean reporterResponds =
                 finding.host().filter(host -> isSilent(host, report)).isEmpty();
-        // A recovery stops all tasks, and hides the findings that this causes.
+        // A recovery stops all tasks, and suppresses the resulting findings, so their absence proves nothing.
         boolean swarmIsKnown =
                 !report.isLeaderless() && !report.lacksServiceList() && !report.has(FindingCode.RECOVERY_IN_PROGRESS);
-        // Every manager has the lists of nodes and tasks.
-        boolean listsAreKnown = swarmIsKnown && (reporterAnswers || presence.hasLeader());
+        // Any manager can list the nodes and tasks, so this does not depend on the host that reported the finding.
+        boolean listsAreKnown = swarmIsKnown && (reporterResponds || presence.hasLeader());
         boolean isStarting = has(FindingCode.SERVICE_STARTING, subject, report);
         boolean isUnchecked = has(FindingCode.CHECK_PENDING, subject, report)
                 || has(FindingCode.CHECK_PENDING, Finding.SWARM, report);
-        return !presence.isCutOff()
+        return !presence.isIsolated()
                 && switch (finding.code()) {
                     case HOST_UNREACHABLE, HOST_SLOW, NO_MASTER, TWO_MASTERS -> true;
                     case DOCKER_DOWN ->
-                        reporterAnswers && (presence.hasLeader() || !report.has(FindingCode.RECOVERY_IN_PROGRESS));
+                        reporterResponds && (presence.hasLeader() || !report.has(FindingCode.RECOVERY_IN_PROGRESS));
                     case SWARM_NO_LEADER, REPAIR_BLOCKED, RECOVERY_FAILED, TWO_LEADERS -> !report.isLeaderless();
-                    // After an hour, a warning takes over the reminder to restart Docker.
+                    // After an hour, RESTART_PENDING replaces this finding, although Docker has still not been
+                    // restarted.
                     case RECOVERY_INCOMPLETE ->
-                        reporterAnswers && swarmIsKnown && !has(FindingCode.RESTART_PENDING, subject, report);
+                        reporterResponds && swarmIsKnown && !has(FindingCode.RESTART_PENDING, subject, report);
                     case SERVICE_DEGRADED, JOB_FAILED, DATA_HOST_UNAVAILABLE -> listsAreKnown && !isStarting;
                     case NODE_DOWN -> listsAreKnown && !isUnchecked;
                     case OVERLAY_BROKEN, OVERLAY_PACKETS_LOST, DOCKER_RULES_MISSING ->
-                        reporterAnswers && swarmIsKnown && !isUnchecked;
-                    case RECOVERY_BLOCKED -> reporterAnswers && swarmIsKnown;
+                        reporterResponds && swarmIsKnown && !isUnchecked;
+                    case RECOVERY_BLOCKED -> reporterResponds && swarmIsKnown;
                     default ->
-                        reporterAnswers
+                        reporterResponds
                                 && (finding.code().scope() == FindingCode.Scope.HOST || (swarmIsKnown && !isStarting));
                 };
     }

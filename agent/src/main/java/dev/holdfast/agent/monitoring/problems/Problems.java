@@ -15,14 +15,17 @@ import java.util.stream.Stream;
  */
 public record Problems(ClusterReport report, List<Problem> all, List<Transition> transitions) {
 
-    /** Returns the problems that fire, apart from those that are about to be resolved. */
+    /** Returns the problems that are firing, except those that are about to be resolved. */
     public List<Problem> firing() {
         return all.stream()
                 .filter(problem -> problem.isFiring() && problem.goneSince().isEmpty())
                 .toList();
     }
 
-    /** Returns the causes that fire, and the notes, without those that another host has reported and counts itself. */
+    /**
+     * Returns the firing root causes and the notes. Findings from other hosts are omitted, because those hosts export
+     * them themselves.
+     */
     public List<Finding> forMetrics() {
         Stream<Finding> causes = all.stream()
                 .filter(problem -> problem.isFiring() && !problem.isEffect() && !problem.outage())
@@ -49,7 +52,7 @@ public record Problems(ClusterReport report, List<Problem> all, List<Transition>
         return ProblemTracker.canMeasure(finding, report);
     }
 
-    /** Returns whether a silent host may be the only reason why the report lacks a finding that is not tracked. */
+    /** Returns whether an untracked finding may only be missing from the report because some host is not responding. */
     public boolean mayBeHidden(Finding finding) {
         return ProblemTracker.mayBeHiddenByAnyHost(finding, report);
     }

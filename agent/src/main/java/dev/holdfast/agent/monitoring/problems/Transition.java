@@ -19,7 +19,7 @@ import java.util.Optional;
  * The start or the end of a problem, for the log and the history.
  *
  * @param title the statement of what has happened, without a final period
- * @param returned whether a host or the leader was seen to be back.
+ * @param returned whether a host or the leader is confirmed to be back
  * @param age how long ago it happened; the tracker confirms a change only after a delay
  */
 public record Transition(Problem problem, String title, boolean returned, Duration age) {
@@ -38,8 +38,8 @@ public record Transition(Problem problem, String title, boolean returned, Durati
     }
 
     /**
-     * Describes the end of a problem by what is measured now. If nothing is, it quotes the problem's title, because the
-     * operator may also have accepted the fault or removed its subject.
+     * Describes the end of a problem. If the report confirms a recovery, the text says so. Otherwise it only quotes the
+     * problem's title, because the operator may have accepted the fault or removed the affected object.
      */
     public static String describeEnd(Finding finding, String title, ClusterReport report) {
         return describeReturn(finding, report.presence())
@@ -105,7 +105,10 @@ public record Transition(Problem problem, String title, boolean returned, Durati
         return problem.isFiring();
     }
 
-    /** Returns the sentences that follow the title of a start. Those about a lost host only guess at the reason. */
+    /**
+     * Returns the details for the start of a problem. They are omitted for a lost host, because they only list possible
+     * reasons.
+     */
     public Optional<String> detail() {
         return problem.finding()
                 .detail()

@@ -17,9 +17,9 @@ import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 
 /**
- * A group of virtual addresses that fail over together, with the VRRP instances on all hosts that can hold them.
- * Instances are matched by their addresses rather than by name or router id, so that misconfigured hosts are
- * still compared with each other.
+ * A group of VIPs that fail over together, with the VRRP instances on all hosts that can own them. Instances are
+ * matched by their addresses rather than by name or router ID, so that misconfigured hosts are still compared with each
+ * other.
  *
  * @param addresses the addresses without prefix lengths, in numeric order; never empty
  * @param members the instances that are configured for these addresses, at most one for each host
@@ -51,7 +51,7 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
         }
     }
 
-    /** Groups the virtual addresses in the agents' reports. The groups are sorted by their first address. */
+    /** Groups the VIPs in the agents' reports. The groups are sorted by their first address. */
     public static List<AddressGroup> of(List<ClusterReport.Agent> agents) {
         record MemberId(String host, String instance) {}
 
@@ -103,7 +103,10 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
                 .toList();
     }
 
-    /** Returns the BACKUPs of which one takes over when the MASTER fails. */
+    /**
+     * Returns the BACKUPs that would take over if the MASTER failed. There are several only if their priorities are
+     * equal.
+     */
     List<Member> successors() {
         return elect(membersIn(VrrpState.BACKUP), Member::priority).stream()
                 // An agent without a peer channel cannot know whether another BACKUP has a higher priority.
@@ -120,8 +123,8 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
     }
 
     /**
-     * Returns the address of the MASTER whose adverts a BACKUP receives. That MASTER need not be a member: it may be
-     * a keepalived, or an agent that does not respond.
+     * Returns the address of the MASTER whose advertisements a BACKUP receives. That MASTER need not be a member: it
+     * may be a keepalived, or an agent that does not respond.
      */
     public Optional<String> advertisingMaster() {
         return membersIn(VrrpState.BACKUP).stream()
@@ -140,8 +143,7 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
     }
 
     /**
-     * Strips the prefix length. A link-local address gets the router id appended, because it is unique only per
-     * link.
+     * Strips the prefix length. A link-local address gets the router ID appended, because it is unique only per link.
      */
     private static String normalize(String vip, Member member) {
         int slash = vip.indexOf('/');

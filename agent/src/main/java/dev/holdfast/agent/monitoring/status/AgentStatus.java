@@ -29,11 +29,11 @@ import java.util.Optional;
  * @param strayRejects the numbers of rejected VRRP packets that belong to no instance, by interface and reason
  * @param trackers every running tracker (health check)
  * @param hooks the results of the notify hooks
- * @param healing the state of the Swarm healer; empty if Swarm monitoring is off
+ * @param healing the state of self-healing; empty if Swarm monitoring is off
  * @param peers the state of the channel to the other agents
- * @param alerts the delivery statistics of alert messages
+ * @param alerts the delivery statistics of notifications
  * @param settings the cluster-wide settings as this host uses them
- * @param plannedWork the hosts that are away on purpose
+ * @param plannedWork the hosts whose absence is planned
  * @param process the agent's own counters
  * @param serviceRouters the VRRP instances that the agent has created for {@link #serviceAddresses()}
  */
@@ -60,7 +60,7 @@ public record AgentStatus(
                 && instances.stream().allMatch(instance -> instance.vrrp().reason() == TransitionReason.INTERFACE_DOWN);
     }
 
-    /** Returns the virtual addresses that a Swarm service can claim with the label {@code holdfast.address}. */
+    /** Returns the VIPs that a Swarm service can claim with the label {@code holdfast.address}. */
     public List<ServiceAddress> serviceAddresses() {
         return healing.map(healing -> ServiceAddress.listAll(healing.round().world()))
                 .orElse(List.of());
@@ -71,7 +71,8 @@ public record AgentStatus(
      *
      * @param file the path of the configuration file; an empty string until the agent has applied a configuration
      * @param warnings the warnings that {@code holdfast check} prints for the file
-     * @param reloadError the place of the first error in the file on disk, or the file that the latest reload has rejected
+     * @param reloadError the location of the first error in the file on disk, or the file that the latest reload has
+     *     rejected
      * @param container what is wrong with the way the agent's container was started
      */
     public record Configuration(
@@ -97,7 +98,8 @@ public record AgentStatus(
      * @param logLinesDropped the number of log lines dropped because the log's reader was too slow
      * @param fifoEventsLost the number of VRRP transitions dropped because the notify FIFO's reader was too slow
      * @param httpOpen false if the HTTP port could not be opened
-     * @param httpRefusals the numbers of refused HTTP requests, by the label of the reason; a missing reason means zero
+     * @param httpRefusals the numbers of rejected HTTP requests, by the label of the reason; a missing reason means
+     *     zero
      * @param failingTasks the names of the periodic tasks whose last run threw an exception
      */
     public record ProcessCounters(

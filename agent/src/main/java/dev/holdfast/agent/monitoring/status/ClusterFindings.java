@@ -23,13 +23,14 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Builds the problem list of a {@link ClusterReport} from the reports of all agents, of which the first is
- * always this host. An instance serves one call of {@link #of}:
+ * Builds the problem list of a {@link ClusterReport} from the reports of all agents, of which the first is always this
+ * host. An instance serves one call of {@link #of}:
+ *
  * <ol>
- * <li>Compare the reports, to find what no single host can detect, such as an unreachable host or two Swarm
- * leaders. {@link VrrpFindings} does the same for the virtual addresses.
- * <li>Add the {@link Finding}s that each host has reported itself.
- * <li>Leave it to {@link Triage} which of them are expected, and which follow from others.
+ *   <li>Compare the reports, to find what no single host can detect, such as an unreachable host or two Swarm leaders.
+ *       {@link VrrpFindings} does the same for the VIPs.
+ *   <li>Add the {@link Finding}s that each host has reported itself.
+ *   <li>Let {@link Triage} decide which findings are expected, and which are caused by others.
  * </ol>
  */
 public final class ClusterFindings {
@@ -39,7 +40,7 @@ public final class ClusterFindings {
     /** Allows for the skew being measured in whole seconds, with a request that may take two seconds. */
     private static final long TOLERATED_SKEW_SECONDS = 5;
 
-    /** How long a host must be down before {@code forget} is offered. Most hosts are back by then. */
+    /** How long a host must be down before {@code forget} is suggested. Most hosts are back by then. */
     private static final Duration GONE_FOR_GOOD = Duration.ofHours(1);
 
     static final String END_MAINTENANCE =
@@ -132,7 +133,7 @@ public final class ClusterFindings {
 
     private void checkPresence() {
         String self = presence.self().name();
-        if (presence.isCutOff()) {
+        if (presence.isIsolated()) {
             add(
                     FindingCode.HOST_UNREACHABLE,
                     self,
@@ -163,11 +164,11 @@ public final class ClusterFindings {
                     FindingCode.HOST_NOT_JOINED,
                     host,
                     host + " has not joined the cluster",
-                    (presence.isHeardAsMaster(agent)
+                    (presence.isAdvertisingAsMaster(agent)
                                     ? "It is advertising as MASTER, so either it runs keepalived or "
                                     : "The host is down, Holdfast is not running on it, or ")
                             + firewall);
-        } else if (presence.isExcused(agent)) {
+        } else if (presence.isAbsencePlanned(agent)) {
             findings.add(new Finding(
                             code,
                             host,
@@ -211,7 +212,10 @@ public final class ClusterFindings {
                         host -> "sudo holdfast forget " + host.name() + "   # only if it is gone for good");
     }
 
-    /** A host that this agent has never heard has been down at least since the agent's instances last changed state. */
+    /**
+     * Returns whether the host has been down long enough to suggest forgetting it. If it has never responded to this
+     * agent, the oldest state change of a local VRRP instance serves as a lower bound.
+     */
     private boolean hasBeenDownForLong(Agent agent) {
         return agent.answeredAt()
                 .or(() -> presence.self().instances().stream()
@@ -286,10 +290,7 @@ public final class ClusterFindings {
         }
     }
 
-    /**
-     * Reports a service address (a virtual address that follows a service's containers) that no host holds, because
-     * its only ready containers are on hosts in maintenance, which take no address.
-     */
+    /** Reports a service VIP that no host owns, because its only ready containers are on hosts in maintenance mode. */
     private void checkServicesInMaintenance() {
         List<String> hostsInMaintenance =
                 agents.stream().filter(Agent::isInMaintenance).map(Agent::name).toList();
@@ -313,9 +314,9 @@ public final class ClusterFindings {
         }
     }
 
-    /** Reports a split Swarm, in which several nodes each consider themselves the leader. */
+    /** Reports a split-brain, in which several nodes each consider themselves the leader. */
     private void checkLeaders() {
-        // Maps each cluster id to the nodes that claim to lead it, as node id and agent name.
+        // Maps each cluster ID to the nodes that claim to lead it, as node ID and agent name.
         Map<String, Map<String, String>> byCluster = new TreeMap<>();
         for (Agent agent : agents) {
             Optional<SwarmMembership> swarm = agent.freshSwarm(now).map(SwarmReport::membership);

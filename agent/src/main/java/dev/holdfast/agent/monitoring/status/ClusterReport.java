@@ -19,12 +19,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The reports of all hosts and the problems of the cluster, as served by {@code /api/v1/cluster} and
- * {@code holdfast status --all}. The component names are the JSON keys.
+ * The reports of all hosts and the problems of the cluster, as served by {@code /api/v1/cluster} and {@code holdfast
+ * status --all}. The component names are the JSON keys.
  *
  * @param agents one entry for each known host, this host first
- * @param problems the problems of all hosts and between them, with effects nested under their causes
- * @param serviceList the Swarm's services, from the host that knows them best; empty if no manager has reported them
+ * @param problems the problems of the individual hosts and of the cluster as a whole, with effects nested under their
+ *     causes
+ * @param serviceList the Swarm's services, from the host that has the most current list; empty if no manager has
+ *     reported them
  * @param at when the report was created
  */
 public record ClusterReport(
@@ -102,7 +104,7 @@ public record ClusterReport(
             return new Agent(address, node, self, status, clockSkewSeconds, error, Optional.of(reason), answeredAt);
         }
 
-        /** Returns a copy with the time at which the agent was last heard. */
+        /** Returns a copy with the time at which the agent last responded. */
         public Agent withLastAnswer(Instant time) {
             return new Agent(
                     address, node, self, status, clockSkewSeconds, error, unreachableReason, Optional.of(time));
@@ -181,9 +183,9 @@ public record ClusterReport(
         NOT_STARTED,
         /** An operator has taken the host out of service. */
         MAINTENANCE,
-        /** The agent was stopped in the last minutes, or its host has just joined. */
+        /** The agent was stopped within the last few minutes, or its host has just joined. */
         EXPECTED_BACK,
-        /** The agent answers, but this version cannot read its status. */
+        /** The agent responds, but this version cannot read its status. */
         NOT_UNDERSTOOD,
         /** The agent's heartbeats arrive, but its status comes too late. */
         SLOW,
@@ -191,7 +193,7 @@ public record ClusterReport(
         ONE_WAY
     }
 
-    /** A group of virtual addresses, the host that holds them, and the host that would take them over. */
+    /** A group of VIPs, the host that owns them, and the host that would take them over. */
     public record AddressHolder(List<String> addresses, Optional<String> holder, Optional<String> next) {
         static AddressHolder of(AddressGroup group) {
             return new AddressHolder(
@@ -245,8 +247,8 @@ public record ClusterReport(
                 && presence().down().stream().anyMatch(agent -> agent.name().equals(finding.subject()));
     }
 
-    /** Returns a sentence for each address that has a holder. */
-    public Stream<String> describeHolders() {
+    /** Returns a sentence that names the owner of each VIP that has one. */
+    public Stream<String> describeOwners() {
         Stream<String> shared = addresses.stream()
                 .filter(group -> group.holder().isPresent())
                 .map(group -> Excerpt.join(", ", group.addresses()) + " is on "
@@ -270,7 +272,9 @@ public record ClusterReport(
         return Stream.concat(shared, ofService).findFirst();
     }
 
-    /** Returns whether a host is heard but can't be reached, which points to a firewall. */
+    /**
+     * Returns whether a host's heartbeats arrive although this host cannot connect to it, which points to a firewall.
+     */
     public boolean hasOneWayHost() {
         return agents.stream().anyMatch(agent -> agent.isUnreachableBecause(UnreachableReason.ONE_WAY));
     }
@@ -278,7 +282,7 @@ public record ClusterReport(
     /** Returns the first line of {@code holdfast status}, which sums up what is wrong. Empty without errors. */
     @JsonProperty
     public Optional<String> summary() {
-        if (presence().isCutOff()) {
+        if (presence().isIsolated()) {
             // An isolated host cannot tell what is wrong with the other hosts.
             return problems.stream().findFirst().map(cause -> cause.title() + ".");
         }
@@ -293,7 +297,9 @@ public record ClusterReport(
         return Optional.of(String.join(" ", sentences)).filter(text -> !text.isEmpty());
     }
 
-    /** Names the services that were lost with the quorum. Without a leader, no finding can. */
+    /**
+     * Names the services that stopped when the quorum was lost. Without a leader, there are no findings about services.
+     */
     public Optional<String> describeStoppedServices() {
         return presence()
                 .views()
@@ -328,7 +334,7 @@ public record ClusterReport(
         return problems.stream().flatMap(Finding::flatten);
     }
 
-    /** Returns the names of the hosts that do not answer, and are not away on purpose. */
+    /** Returns the names of the hosts that do not respond, and whose absence is not planned. */
     @JsonProperty
     public List<String> lost() {
         return presence().lost().stream().map(Agent::name).toList();

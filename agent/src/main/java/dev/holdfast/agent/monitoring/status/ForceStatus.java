@@ -16,13 +16,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The part of a {@link SwarmReport} about the force.
+ * The part of a {@link SwarmReport} about forced recovery.
  *
- * @param attempts the number of consecutive forces, which determines the backoff
- * @param conditions the preconditions of a force; listed only while this host is responsible for a leaderless
+ * @param attempts the number of consecutive forced recoveries, which determines the backoff
+ * @param conditions the preconditions of a forced recovery; listed only while this host is responsible for a leaderless
  *     Swarm
- * @param lastForce the latest force by Holdfast on this host, including those before a restart
- * @param forces the numbers of forces since the agent started, by result
+ * @param lastForce the latest forced recovery by Holdfast on this host, including those before a restart
+ * @param forces the numbers of forced recoveries since the agent started, by result
  * @param witnesses the latest probe result of each witness
  */
 public record ForceStatus(
@@ -33,7 +33,7 @@ public record ForceStatus(
         Map<Result, Long> forces,
         List<WitnessStatus> witnesses) {
 
-    /** A precondition of a force. If it does not hold, {@code objection} explains why. */
+    /** A precondition of a forced recovery. If it does not hold, {@code objection} explains why. */
     public record ConditionStatus(boolean holds, String text, Optional<String> objection) {
         static ConditionStatus of(ForceConditions.Evaluation evaluation) {
             Optional<String> objection = evaluation.objection().map(Plan::explanation);
@@ -41,11 +41,11 @@ public record ForceStatus(
         }
     }
 
-    /** When a force ended, and with which result. */
+    /** When a forced recovery ended, and with which result. */
     public record LastForce(Instant at, Result result) {}
 
     /**
-     * A witness: a reference host, such as the gateway, whose response proves that this host is not cut off.
+     * A witness: a reference host, such as the gateway, whose response proves that this host is not isolated.
      *
      * @param address the probed address; empty if it could not be determined
      */
@@ -58,8 +58,8 @@ public record ForceStatus(
         }
     }
 
-    static ForceStatus of(HealerStatus healer, boolean includeConditions) {
-        World world = healer.round().world();
+    static ForceStatus of(HealerStatus healing, boolean includeConditions) {
+        World world = healing.round().world();
         List<ForceConditions.Evaluation> conditions =
                 includeConditions ? ForceConditions.evaluateAll(world) : List.of();
         Optional<LastForce> lastForce = world.history()
@@ -73,7 +73,7 @@ public record ForceStatus(
                 ForceAttempts.countConsecutive(world),
                 conditions.stream().map(ConditionStatus::of).toList(),
                 lastForce,
-                healer.countResults(Action.FORCE),
+                healing.countResults(Action.FORCE),
                 witnesses);
     }
 }

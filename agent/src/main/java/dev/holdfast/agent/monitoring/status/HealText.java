@@ -12,7 +12,7 @@ import java.time.Instant;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 
-/** Formats the state of the Swarm and of its healer for {@code holdfast status}. */
+/** Formats the state of the Swarm and of self-healing for {@code holdfast status}. */
 final class HealText {
     private HealText() {}
 

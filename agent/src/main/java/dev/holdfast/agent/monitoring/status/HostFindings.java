@@ -35,18 +35,18 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Derives this host's problems ({@link Finding}s) from its {@link AgentStatus}: VRRP faults, rejected adverts,
- * configuration errors, failing hooks and alerts, and the healer's findings about the Swarm.
+ * Derives this host's problems ({@link Finding}s) from its {@link AgentStatus}: VRRP faults, rejected advertisements,
+ * configuration errors, failing hooks and alerts, and the self-healing findings about the Swarm.
  * {@link ClusterFindings} adds the problems that involve several hosts.
  */
 public final class HostFindings {
     /**
-     * A service address is a virtual address that follows a service's containers. If its VRRP instance appears
-     * within this time after the agent's start, the address existed before, and gets no {@link #DEPLOYMENT_GRACE}.
+     * A service VIP whose VRRP instance appears within this time after the agent's start is not new, and so gets no
+     * {@link #DEPLOYMENT_GRACE}.
      */
     private static final Duration STARTUP_TIME = Duration.ofSeconds(10);
 
-    /** How long a new service address may lack a container before that is a problem. */
+    /** How long a new service VIP may lack a container before that is a problem. */
     private static final Duration DEPLOYMENT_GRACE = Duration.ofMinutes(10);
 
     private static final Set<RejectReason> WRONG_KEY_REASONS =
@@ -83,7 +83,7 @@ public final class HostFindings {
 
     private List<Finding> collect() {
         status.instances().forEach(instance -> checkInstance(instance.vrrp(), instance.trackers()));
-        // For a service address, FAULT only means that the service runs on another host.
+        // For a service VIP, FAULT only means that the service runs on another host.
         status.serviceRouters().stream()
                 .filter(vrrp -> vrrp.state() != VrrpState.FAULT)
                 .forEach(vrrp -> checkInstance(vrrp, List.of()));
@@ -193,7 +193,7 @@ public final class HostFindings {
         vrrp.refused().stream()
                 .filter(sender -> !isRewrittenByNat(sender) && sender.reason() != RejectReason.HMAC_STALE)
                 .findFirst()
-                .ifPresent(sender -> addRefusedAdverts(vrrp.spec(), sender));
+                .ifPresent(sender -> addRejectedAdverts(vrrp.spec(), sender));
         // Rejected advertisements, as with a wrong token, are the likely cause of a conflict, so they are listed first.
         checkAddressConflicts(vrrp);
         if (vrrp.clock().isPresent()) {
@@ -232,8 +232,8 @@ public final class HostFindings {
         add(FindingCode.ADVERTISEMENTS_REWRITTEN, spec.name(), title, detail, remedy);
     }
 
-    private void addRefusedAdverts(InstanceSpec spec, RefusedSender sender) {
-        String detail = describeRefusal(sender, spec.name()) + ", so both hosts may own the VIP.";
+    private void addRejectedAdverts(InstanceSpec spec, RefusedSender sender) {
+        String detail = describeRejection(sender, spec.name()) + ", so both hosts may own the VIP.";
         String remedy;
         if (status.peers().enabled() && WRONG_KEY_REASONS.contains(sender.reason())) {
             remedy = "sudo holdfast join " + ownAddress() + "   # on " + sender.host()
@@ -252,9 +252,9 @@ public final class HostFindings {
     }
 
     /**
-     * Returns whether NAT has probably rewritten the source of the sender's adverts, which breaks the VRRPv3
-     * checksum, the signature and the unicast peer check. The last two can fail for other reasons, so they count
-     * only if the source is a virtual address.
+     * Returns whether NAT has probably rewritten the source of the sender's advertisements, which breaks the VRRPv3
+     * checksum, the signature and the unicast peer check. The last two can fail for other reasons, so they count only
+     * if the source is a VIP.
      */
     private boolean isRewrittenByNat(RefusedSender sender) {
         return switch (sender.reason()) {
@@ -276,7 +276,7 @@ public final class HostFindings {
                 .orElse(status.node());
     }
 
-    private static String describeRefusal(RefusedSender sender, String instance) {
+    private static String describeRejection(RefusedSender sender, String instance) {
         String host = sender.host() + " ";
         return switch (sender.reason()) {
             case AUTH_TYPE, AUTH_DATA -> host + "uses a different password for " + instance;
@@ -357,7 +357,7 @@ public final class HostFindings {
         };
     }
 
-    /** Returns whether the finding is about a new service address whose service is probably still being deployed. */
+    /** Returns whether the finding is about a new service VIP whose service is probably still being deployed. */
     private boolean awaitsFirstContainer(Finding finding, World world) {
         return finding.code() == FindingCode.VIP_NOT_SERVED
                 && status.serviceRouters().stream()

@@ -16,17 +16,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The status of one host, as served by {@code /api/v1/status} and {@code holdfast status --json}, and as sent to
- * other agents. It contains no secrets. The JSON keys are a public interface; the unwrapped records only group
- * them in Java.
+ * The status of one host, as served by {@code /api/v1/status} and {@code holdfast status --json}, and as sent to other
+ * agents. It contains no secrets. The JSON keys are a public interface; the unwrapped records only group them in Java.
  *
  * @param node the host's name in the cluster
  * @param version the version of Holdfast
  * @param problems the host's problems, with effects nested under their causes
  * @param swarm the Swarm from this host's point of view; empty if Swarm monitoring is off
- * @param repairs the healer's routine repairs; empty if Swarm monitoring is off
+ * @param repairs the routine repairs of self-healing; empty if Swarm monitoring is off
  * @param serviceList the Swarm's services; empty on a worker, and in a report to an agent that has not asked for them
- * @param alerts the delivery statistics of alert messages; optional in a report from another host
+ * @param alerts the delivery statistics of notifications; optional in a report from another host
  * @param settings the effective values of the cluster-wide settings
  * @param maintenance whether an operator has taken the host out of service
  * @param linkDown whether all interfaces that VRRP uses are down
@@ -57,7 +56,7 @@ public record HostReport(
     public record Config(String file) {}
 
     /**
-     * The host's own addresses, excluding virtual ones.
+     * The host's own addresses, excluding VIPs.
      *
      * @param addresses all routable addresses, without prefix lengths
      * @param interfaces the addresses in CIDR notation of each interface that VRRP or the Swarm uses
@@ -75,7 +74,7 @@ public record HostReport(
                 VrrpReport.of(status),
                 status.healing().map(SwarmReport::of),
                 status.healing().map(RepairReport::of),
-                status.healing().flatMap(healer -> ServiceList.of(healer.round().world(), problems)),
+                status.healing().flatMap(healing -> ServiceList.of(healing.round().world(), problems)),
                 status.peers(),
                 Optional.of(status.alerts()),
                 status.settings(),

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Formats a {@link HostReport} for {@code holdfast status HOST}: tables of the VRRP instances and addresses, the
- * problems, the details of each instance, the Swarm, and the other agents.
+ * Formats a {@link HostReport} for {@code holdfast status HOST}: tables of the VRRP instances and VIPs, the problems,
+ * the details of each instance, the Swarm, and the other agents.
  */
 public final class HostStatusText {
     /** A peer's VRRP role is not shown if its last heartbeat is older than this. */

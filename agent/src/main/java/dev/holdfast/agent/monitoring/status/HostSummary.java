@@ -40,7 +40,7 @@ public record HostSummary(
         Optional<String> hold,
         List<String> details) {
 
-    /** With more instances in one state, only their number is shown. */
+    /** If more instances than this share a state, only their number is shown. */
     private static final int MAX_NAMES = 3;
 
     /** Whether the host's agent takes part in the cluster. */
@@ -66,7 +66,7 @@ public record HostSummary(
 
     /**
      * Lists the cluster's hosts and the Swarm's other nodes, sorted by address. A node without an agent is left out
-     * unless it is ready, because it is usually a leftover.
+     * unless it is ready, because it is usually a stale entry.
      */
     static List<HostSummary> listAll(Presence presence) {
         Optional<SwarmMembership> leaderView =
@@ -191,7 +191,7 @@ public record HostSummary(
         if (!node.onHold()) {
             return Optional.empty();
         }
-        // Only the host that runs a recovery knows the holds of that recovery, so all reports are searched.
+        // Only the recovering manager knows the holds of its recovery, so all reports are searched.
         String reason = presence.reports()
                 .flatMap(report -> report.repairs().stream())
                 .flatMap(repairs -> repairs.holds().stream())
@@ -232,7 +232,8 @@ public record HostSummary(
                 .map(time -> time.until(presence.now()))
                 .orElse(Duration.ZERO)
                 .toSeconds();
-        // Seconds would change with every poll, and each change is sent to all open status pages.
+        // Omit ages below a minute. Seconds would change with every poll, and each change is pushed to all open status
+        // pages.
         String error = agent.error().orElse("no response");
         return seconds < 60 ? error : error + ", last seen " + TextFormat.roughDuration(seconds) + " ago";
     }

@@ -3,7 +3,7 @@ package dev.holdfast.agent.monitoring.status;
 import dev.holdfast.swarm.core.reason.LabelledEnum;
 
 /**
- * The reason why the agent's HTTP server refused or disconnected a client. Refusals are counted by reason in the
+ * The reason why the agent's HTTP server rejected or disconnected a client. Rejections are counted by reason in the
  * metrics.
  */
 public enum HttpRefusal implements LabelledEnum {

@@ -53,11 +53,11 @@ public record InstanceReport(
     /**
      * The configured protocol parameters.
      *
-     * @param vrid the virtual router id
+     * @param vrid the virtual router ID
      * @param version the VRRP version, 2 or 3
      * @param family {@code ipv4} or {@code ipv6}
      * @param trackInterface whether the instance enters FAULT when its interface goes down
-     * @param downTimerAdverts the number of missed adverts after which the MASTER counts as down
+     * @param downTimerAdverts the number of missed advertisements after which the MASTER counts as down
      */
     public record Config(
             int priority,
@@ -88,10 +88,10 @@ public record InstanceReport(
     }
 
     /**
-     * The instance's virtual addresses, in CIDR notation.
+     * The instance's VIPs, in CIDR notation.
      *
-     * @param addresses the addresses that are listed in adverts
-     * @param excludedAddresses the addresses that move with the instance without being listed in adverts
+     * @param addresses the addresses that are listed in advertisements
+     * @param excludedAddresses the addresses that move with the instance without being listed in advertisements
      * @param heldAddresses the addresses that are assigned to this host now
      */
     public record VirtualAddresses(
@@ -124,7 +124,7 @@ public record InstanceReport(
         }
     }
 
-    /** How adverts are addressed. */
+    /** How advertisements are addressed. */
     public enum TransportMode implements LabelledEnum {
         @JsonEnumDefaultValue
         MULTICAST,
@@ -137,7 +137,7 @@ public record InstanceReport(
     /** The address and the advertised priority of a MASTER. */
     public record Master(String address, int priority) {}
 
-    /** Another device, identified by its MAC address, that also holds one of the virtual addresses. */
+    /** Another device, identified by its MAC address, that also uses one of the VIPs. */
     public record Conflict(String address, String mac, Instant since) {
         static Conflict of(VipConflict conflict) {
             return new Conflict(conflict.address().toString(), conflict.mac(), conflict.since());

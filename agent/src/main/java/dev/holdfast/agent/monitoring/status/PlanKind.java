@@ -8,7 +8,7 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
 import java.util.Optional;
 
 /**
- * The kind of a healer's {@link Plan} in a status report. In JSON it is the single label of {@link Plan#kind()},
+ * The kind of a self-healing {@link Plan} in a status report. In JSON it is the single label of {@link Plan#kind()},
  * such as {@code wait}, {@code force} or {@code would-force}.
  *
  * @param action the planned action; present only for {@link Type#ACT} and {@link Type#WOULD_ACT}
@@ -22,7 +22,7 @@ public record PlanKind(Type type, Optional<Action> action) {
         WAIT,
         REFUSE,
         ACT,
-        /** The healer would act if its policy allowed it. */
+        /** Holdfast would act if the policy allowed it. */
         WOULD_ACT,
         /** The label comes from an agent of another version. */
         UNKNOWN

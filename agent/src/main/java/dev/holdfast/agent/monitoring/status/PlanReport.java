@@ -6,11 +6,10 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * The serializable form of a {@link Plan}: the current decision of one of the healer's rules to act, wait,
- * refuse or do nothing.
+ * The serializable form of a {@link Plan}: the current decision of one of the self-healing rules to act, wait, refuse
+ * or do nothing.
  *
- * @param reason the reason for the decision; empty if another agent has reported a reason that this version
- *     lacks
+ * @param reason the reason for the decision; empty if another agent has reported a reason that this version lacks
  * @param explanation the reason and its details, as text for operators
  * @param waitingUntil the earliest time at which the decision can change, if the rule is waiting
  */

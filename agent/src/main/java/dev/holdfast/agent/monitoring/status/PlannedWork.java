@@ -12,17 +12,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The hosts that are away on purpose. {@link Triage} decides which findings that explains.
+ * The hosts whose absence is planned. {@link Triage} decides which findings are expected as a result.
  *
- * @param inMaintenance whether this host is in maintenance
+ * @param inMaintenance whether this host is in maintenance mode
  * @param members all entries of the member list, including those of forgotten hosts
- * @param absent the hosts whose agent was stopped or has joined in the last minutes, and is not known to be back
+ * @param absent the hosts whose agent was stopped, or that joined, within the last few minutes, and that are not known
+ *     to be running
  */
 public record PlannedWork(boolean inMaintenance, List<Member> members, Set<String> absent) {
 
     private static final Duration MAX_ABSENCE = Duration.ofMinutes(5);
 
-    /** Takes the absences from the member list, which outlasts a restart, and from the goodbyes, which need no wall clock. */
+    /**
+     * Combines two sources of planned absences: the member list, which survives a restart of this agent, and the
+     * shutdown announcements that it has received, which do not depend on the wall clock.
+     */
     public static PlannedWork of(boolean inMaintenance, MemberList list, KnownPeers peers, Timestamp now) {
         Stream<String> listed = list.members().stream()
                 .filter(member -> member.absence()
@@ -33,13 +37,13 @@ public record PlannedWork(boolean inMaintenance, List<Member> members, Set<Strin
                                 < 0)
                         .isPresent())
                 .map(Member::name);
-        Stream<String> heard = peers.all().stream()
+        Stream<String> announced = peers.all().stream()
                 .filter(peer -> peer.shutDownAt()
                         .filter(time -> time.isYoungerThan(MAX_ABSENCE, now))
                         .isPresent())
                 .map(KnownPeers.Peer::name);
         return new PlannedWork(
-                inMaintenance, list.entries(), Stream.concat(listed, heard).collect(Collectors.toSet()));
+                inMaintenance, list.entries(), Stream.concat(listed, announced).collect(Collectors.toSet()));
     }
 
     boolean hasNeverStarted(String host) {

@@ -17,8 +17,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Decides whether a host is there, and whether this host is cut off. A host that is heard in any way is slow or
- * unreachable, and never down.
+ * Decides which hosts are reachable, and whether this host is isolated. Its methods use three increasingly narrow terms
+ * for a member that has delivered no report:
+ *
+ * <ul>
+ *   <li><em>Silent</em>: it does not respond, whether that is planned or not.
+ *   <li><em>Lost</em>: it is silent, and that is not planned.
+ *   <li><em>Down</em>: it is lost, and shows no other sign of life, such as heartbeats or VRRP advertisements.
+ * </ul>
  *
  * @param agents the result of polling each host, this host first
  */
@@ -54,7 +60,10 @@ public record Presence(List<Agent> agents, Instant now) {
         return agents.getFirst();
     }
 
-    /** Returns the members that neither answer nor are slow, whether that is planned or not. */
+    /**
+     * Returns the members that do not respond, whether that is planned or not. Agents that are only slow, incompatible
+     * or not started yet are excluded.
+     */
     private Stream<Agent> silent() {
         return agents.stream()
                 .filter(agent -> !agent.isResponding() && agent.isMember())
@@ -62,30 +71,32 @@ public record Presence(List<Agent> agents, Instant now) {
                         UnreachableReason.SLOW, UnreachableReason.NOT_UNDERSTOOD, UnreachableReason.NOT_STARTED));
     }
 
-    /** Returns the silent members that are not away on purpose, sorted by name. */
+    /** Returns the silent members whose absence is not planned, sorted by name. */
     public List<Agent> lost() {
-        return silent().filter(agent -> !isExcused(agent))
+        return silent().filter(agent -> !isAbsencePlanned(agent))
                 .sorted(Comparator.comparing(Agent::name))
                 .toList();
     }
 
-    /** Returns the lost hosts of which there is no sign of life. */
+    /** Returns the lost hosts that show no sign of life. */
     public List<Agent> down() {
         return lost().stream().filter(agent -> findSignOfLife(agent).isEmpty()).toList();
     }
 
-    /** Returns whether the host is away on purpose. A reboot that costs the quorum is no longer excused. */
-    boolean isExcused(Agent agent) {
+    /**
+     * Returns whether the host's absence is planned. A reboot that causes a loss of quorum does not count as planned.
+     */
+    boolean isAbsencePlanned(Agent agent) {
         return agent.isUnreachableBecause(UnreachableReason.MAINTENANCE)
-                || (agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK) && (hasLeader() || !missesMajority()));
+                || (agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK) && (hasLeader() || !isMajorityMissing()));
     }
 
-    /** Returns a sentence on how a silent host is still heard, or empty if it is not. */
+    /** Returns a sentence that describes the evidence that a silent host is still alive, or empty if there is none. */
     Optional<String> findSignOfLife(Agent agent) {
         if (agent.isUnreachableBecause(UnreachableReason.ONE_WAY)) {
             return Optional.of("Its heartbeats still arrive.");
         }
-        if (isHeardAsMaster(agent)) {
+        if (isAdvertisingAsMaster(agent)) {
             return Optional.of(agent.name() + " was advertising as MASTER a moment ago.");
         }
         if (findHostWithLeader()
@@ -101,7 +112,7 @@ public record Presence(List<Agent> agents, Instant now) {
                 .map(other -> other.node() + " still receives its heartbeats.");
     }
 
-    boolean isHeardAsMaster(Agent agent) {
+    boolean isAdvertisingAsMaster(Agent agent) {
         return self().instances().stream()
                 // An instance in FAULT still remembers the last MASTER, which may be gone.
                 .filter(instance -> instance.state() != VrrpState.FAULT)
@@ -109,21 +120,21 @@ public record Presence(List<Agent> agents, Instant now) {
                 .anyMatch(master -> agent.address().equals(Optional.of(master.address())));
     }
 
-    /** Returns since when a host has been down, or this host has been cut off. Empty if that is not known. */
+    /** Returns since when a host has been down, or this host has been isolated. Empty if that is not known. */
     public Optional<Instant> findLossOf(String host) {
-        Stream<Agent> unheard = isCutOff()
+        Stream<Agent> unheard = isIsolated()
                 ? lost().stream()
                 : down().stream().filter(agent -> agent.name().equals(host));
         return unheard.flatMap(agent -> agent.answeredAt().stream()).max(Comparator.naturalOrder());
     }
 
-    /** Returns whether at least half of the hosts are lost, so that the fault may well be on this side. */
+    /** Returns whether at least half of the hosts are lost, in which case this host may be the one with the fault. */
     public boolean isMinority() {
         return lost().size() >= reports().count();
     }
 
-    /** Returns whether this host is in the minority, and its link is down or none of its witnesses answers. */
-    public boolean isCutOff() {
+    /** Returns whether this host is in the minority, and its link is down or none of its witnesses responds. */
+    public boolean isIsolated() {
         List<ForceStatus.WitnessStatus> witnesses =
                 views().flatMap(swarm -> swarm.force().witnesses().stream()).toList();
         boolean witnessesSilent =
@@ -132,16 +143,19 @@ public record Presence(List<Agent> agents, Instant now) {
         return (linkDown || witnessesSilent) && isMinority();
     }
 
-    /** Returns whether a manager misses enough others to lose the quorum. Only Docker can tell whether it has. */
-    public boolean missesMajority() {
+    /**
+     * Returns whether the managers that still respond are too few for a quorum. Only Docker can tell whether the quorum
+     * is really lost.
+     */
+    public boolean isMajorityMissing() {
         return views().filter(swarm -> !swarm.is(SwarmState.WORKER))
                 .map(swarm -> swarm.membership().managers())
                 .anyMatch(managers ->
                         !managers.isEmpty() && !new Quorum(managers.size(), countRemaining(managers)).hasMajority());
     }
 
-    /** Returns whether only workers are left. */
-    public boolean missesAllManagers() {
+    /** Returns whether all managers are down, so that only workers are left. */
+    public boolean areAllManagersDown() {
         return views().allMatch(swarm -> swarm.is(SwarmState.WORKER) || swarm.is(SwarmState.INACTIVE))
                 && views().map(swarm -> swarm.membership().managers())
                         .anyMatch(managers -> !managers.isEmpty()
@@ -156,7 +170,7 @@ public record Presence(List<Agent> agents, Instant now) {
                 .count();
     }
 
-    /** Returns whether Docker on some host has just named a leader. */
+    /** Returns whether Docker on any host currently reports a leader. */
     public boolean hasLeader() {
         return findHostWithLeader().isPresent();
     }
@@ -169,7 +183,10 @@ public record Presence(List<Agent> agents, Instant now) {
                         && !agent.isUnreachableBecause(UnreachableReason.MAINTENANCE, UnreachableReason.NOT_STARTED));
     }
 
-    /** Returns whether a host that answers here can't be reached from another one, which then has it as a problem. */
+    /**
+     * Returns whether a host that responds to this one is unreachable from another host, which then reports that as a
+     * problem.
+     */
     public boolean hasBrokenLink() {
         return reports()
                 .flatMap(host -> host.peers().agents().stream())
@@ -178,24 +195,24 @@ public record Presence(List<Agent> agents, Instant now) {
                         && reports().anyMatch(host -> peer.name().equals(Optional.of(host.node()))));
     }
 
-    /** Returns whether a host is in maintenance, or away for a reboot or an upgrade. */
+    /** Returns whether a host is in maintenance mode, or away for a reboot or an upgrade. */
     public boolean hasPlannedWork() {
         return agents.stream()
                 .anyMatch(agent ->
                         agent.isInMaintenance() || agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK));
     }
 
-    /** Returns the reports of the hosts that answer. */
+    /** Returns the reports of the hosts that respond. */
     public Stream<HostReport> reports() {
         return agents.stream().flatMap(agent -> agent.status().stream());
     }
 
-    /** Returns the Swarm as each of those hosts sees it. */
+    /** Returns the Swarm as each responding host sees it. */
     public Stream<SwarmReport> views() {
         return agents.stream().flatMap(agent -> agent.swarm().stream());
     }
 
-    /** Returns the first host whose Docker has just named a leader. */
+    /** Returns the first host whose Docker currently reports a leader. */
     Optional<Agent> findHostWithLeader() {
         return agents.stream()
                 .filter(agent -> agent.freshSwarm(now)
@@ -204,13 +221,17 @@ public record Presence(List<Agent> agents, Instant now) {
                 .findFirst();
     }
 
-    /** Returns the view of the host that decides whether to heal, once its Docker has said that there is no leader. */
-    public Optional<Agent> findHealer() {
+    /**
+     * Returns the manager that decides whether to force a new cluster. The result is empty until that manager's Docker
+     * reports that there is no leader.
+     */
+    public Optional<Agent> findResponsibleManager() {
         return agents.stream()
                 .filter(agent -> agent.swarm()
                         .filter(swarm -> swarm.isResponsible() && swarm.is(SwarmState.NO_LEADER))
                         .isPresent())
-                // Of several MASTERs, one that may force by itself does so, whatever the policy of the others.
+                // If there are several MASTERs, prefer one whose policy allows a forced recovery, because it will act
+                // regardless of the others.
                 .min(Comparator.comparing(agent -> !policyOf(agent).forcesAutomatically()));
     }
 
@@ -223,13 +244,13 @@ public record Presence(List<Agent> agents, Instant now) {
         if (survivors.isEmpty()) {
             return Optional.empty();
         }
-        // Without a healer, the MASTER is a worker or is missing. A recovery then needs both a MASTER that may ask
-        // for it and a manager that may force.
+        // If no manager is responsible, the MASTER is a worker or is missing. A recovery then needs both a MASTER whose
+        // policy lets it delegate the recovery, and a manager whose policy lets it force a new cluster.
         List<Agent> masters = agents.stream()
                 .filter(agent -> agent.swarm().filter(SwarmReport::master).isPresent())
                 .toList();
-        return findHealer()
-                .map(healer -> Stream.of(List.of(healer)))
+        return findResponsibleManager()
+                .map(manager -> Stream.of(List.of(manager)))
                 .orElseGet(() -> Stream.of(survivors, masters))
                 .filter(hosts ->
                         hosts.stream().noneMatch(agent -> policyOf(agent).forcesAutomatically()))
@@ -238,7 +259,7 @@ public record Presence(List<Agent> agents, Instant now) {
                 .findFirst();
     }
 
-    /** Returns the managers that run, but whose Docker says that there is no leader. */
+    /** Returns the managers that are running, but whose Docker reports that there is no leader. */
     Stream<Agent> survivingManagers() {
         return agents.stream()
                 .filter(agent -> agent.swarm()
@@ -250,7 +271,7 @@ public record Presence(List<Agent> agents, Instant now) {
         return agent.swarm().orElseThrow().policy();
     }
 
-    /** Returns the names of the agents as in a sentence. */
+    /** Returns the agents' names as a phrase, such as "a, b and c". */
     public static String names(List<Agent> agents) {
         return TextFormat.joinWithAnd(agents.stream().map(Agent::name).toList());
     }

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Says for {@link ClusterFindings} what Holdfast does about a Swarm without a leader. It promises only what the
- * healer has planned. That plan may come from another host, so its commands are taken from {@link Advice}.
+ * Explains, for {@link ClusterFindings}, what Holdfast will do about a Swarm without a leader. The texts promise only
+ * what the responsible manager has planned. That plan may come from another host and is then untrusted, so the
+ * suggested commands are always taken from {@link Advice}.
  */
 final class QuorumFindings {
 
@@ -26,19 +27,19 @@ final class QuorumFindings {
     /** Completes one host's finding that it has no leader with what the other hosts know. */
     static Finding explain(Finding noLeader, Presence presence) {
         String host = noLeader.host().orElse("");
-        Optional<Agent> witness = presence.findHostWithLeader();
-        if (witness.isPresent()) {
+        Optional<Agent> hostWithLeader = presence.findHostWithLeader();
+        if (hostWithLeader.isPresent()) {
             return noLeader.reworded(
                     host,
                     host + " has no contact with the Swarm's leader",
-                    Optional.of(witness.get().name() + " can reach the leader."));
+                    Optional.of(hostWithLeader.get().name() + " can reach the leader."));
         }
-        if (presence.isCutOff()) {
+        if (presence.isIsolated()) {
             return noLeader.reworded(
                             Finding.SWARM, host + " has no contact with a Swarm leader", Optional.empty())
                     .failingOn(List.of(host));
         }
-        Optional<Agent> healer = presence.findHealer();
+        Optional<Agent> responsible = presence.findResponsibleManager();
         List<String> remedy = new ArrayList<>(presence.lost().isEmpty() ? noLeader.remedy() : List.of());
         Optional<Agent> manualHost = presence.findHostAwaitingOperator();
         String outlook;
@@ -49,12 +50,12 @@ final class QuorumFindings {
             remedy.add(Advice.remedy(Reason.POLICY_MANUAL).orElseThrow() + "   # on "
                     + chooseHostToForce(presence).name());
         } else {
-            outlook = healer.map(agent -> describePlan(agent, presence.now())).orElse("");
-            healer.filter(agent -> !reportsObstacle(agent))
+            outlook = responsible.map(agent -> describePlan(agent, presence.now())).orElse("");
+            responsible.filter(agent -> !reportsObstacle(agent))
                     .flatMap(QuorumFindings::remedyOn)
                     .ifPresent(remedy::add);
         }
-        String lostReplicas = healer.map(QuorumFindings::describeLostReplicas).orElse("");
+        String lostReplicas = responsible.map(QuorumFindings::describeLostReplicas).orElse("");
         return noLeader.reworded(
                         Finding.SWARM,
                         noLeader.title(),
@@ -75,12 +76,12 @@ final class QuorumFindings {
                 .toList();
     }
 
-    /** Returns the findings for a Swarm that Holdfast can't repair, or refuses to. */
+    /** Returns the findings for a Swarm that Holdfast cannot repair, or refuses to. */
     static List<Finding> of(Presence presence) {
-        if (presence.isCutOff() || presence.hasLeader()) {
+        if (presence.isIsolated() || presence.hasLeader()) {
             return List.of();
         }
-        if (presence.missesAllManagers()) {
+        if (presence.areAllManagersDown()) {
             return List.of(new Finding(
                             FindingCode.SWARM_NO_LEADER,
                             Finding.SWARM,
@@ -89,20 +90,21 @@ final class QuorumFindings {
                             List.of())
                     .failingOn(findManagerHosts(presence)));
         }
-        return presence.findHealer().stream()
+        return presence.findResponsibleManager().stream()
                 .filter(QuorumFindings::reportsObstacle)
-                .map(healer -> new Finding(
+                .map(responsible -> new Finding(
                         FindingCode.REPAIR_BLOCKED,
                         Rules.FORCE.label(),
-                        healer.name() + " cannot recover the Swarm automatically",
-                        "Reason: " + planOf(healer).explanation() + ".",
-                        remedyOn(healer).stream().toList()))
+                        responsible.name() + " cannot recover the Swarm automatically",
+                        "Reason: " + planOf(responsible).explanation() + ".",
+                        remedyOn(responsible).stream().toList()))
                 .toList();
     }
 
     /**
      * Returns the surviving manager with the newest Raft state, because a forced recovery discards whatever its host
-     * has missed. Equal versions can hide a shorter log, which only a host's own refusal reveals.
+     * has missed. Managers with the same state version can still have logs of different lengths. A host that knows that
+     * it is behind reports {@link Reason#BETTER_CANDIDATE}, which breaks the tie.
      */
     private static Agent chooseHostToForce(Presence presence) {
         Comparator<SwarmReport> bySuitability = Comparator.comparing(
@@ -115,43 +117,46 @@ final class QuorumFindings {
                 .orElseThrow();
     }
 
-    private static boolean reportsObstacle(Agent healer) {
-        return healer.swarm().orElseThrow().reportsObstacle();
+    private static boolean reportsObstacle(Agent responsible) {
+        return responsible.swarm().orElseThrow().reportsObstacle();
     }
 
-    private static PlanReport planOf(Agent healer) {
-        return healer.swarm().orElseThrow().forcePlan();
+    private static PlanReport planOf(Agent responsible) {
+        return responsible.swarm().orElseThrow().forcePlan();
     }
 
-    private static Optional<String> remedyOn(Agent healer) {
-        return healer.swarm().flatMap(SwarmReport::remedy).map(remedy -> remedy + "   # on " + healer.name());
+    private static Optional<String> remedyOn(Agent responsible) {
+        return responsible.swarm().flatMap(SwarmReport::remedy).map(remedy -> remedy + "   # on " + responsible.name());
     }
 
-    /** Tells why the wait may be worth ending, although every service still runs. */
-    private static String describeLostReplicas(Agent healer) {
-        List<String> names = healer.swarm()
+    /**
+     * Names the services that have lost replicas while Holdfast waits for the missing managers. The operator may want
+     * to skip the wait for their sake, although every service is still running.
+     */
+    private static String describeLostReplicas(Agent responsible) {
+        List<String> names = responsible.swarm()
                 .flatMap(SwarmReport::services)
                 .map(ServicesReport::degraded)
                 .orElse(List.of());
-        return names.isEmpty() || !waitsForHosts(planOf(healer))
+        return names.isEmpty() || !waitsForHosts(planOf(responsible))
                 ? ""
                 : " " + Excerpt.join(", ", names) + (names.size() == 1 ? " has" : " have")
                         + " lost replicas, and a proxy may still send requests to them.";
     }
 
-    private static String describePlan(Agent healer, Instant now) {
-        SwarmReport swarm = healer.swarm().orElseThrow();
+    private static String describePlan(Agent responsible, Instant now) {
+        SwarmReport swarm = responsible.swarm().orElseThrow();
         if (!swarm.policy().repairsAutomatically()) {
             return " Holdfast will not recover it, because the policy is observe.";
         }
         PlanReport plan = swarm.forcePlan();
         if (plan.plan().runs(Action.FORCE)) {
-            return " " + healer.name()
+            return " " + responsible.name()
                     + " is now forcing a new cluster, which restarts Docker and the containers on that host.";
         }
         return plan.waitingUntil()
                 .filter(_ -> plan.plan().type() == PlanKind.Type.WAIT && !swarm.isUndecided())
-                .map(until -> TextFormat.roughDuration(now.until(until).toSeconds() - healer.clockSkewSeconds() + 1))
+                .map(until -> TextFormat.roughDuration(now.until(until).toSeconds() - responsible.clockSkewSeconds() + 1))
                 .map(time -> " Holdfast will wait up to " + time + " more" + describeWait(plan))
                 .orElse("");
     }

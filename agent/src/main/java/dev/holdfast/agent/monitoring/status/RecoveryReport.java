@@ -106,7 +106,10 @@ public record RecoveryReport(boolean forced, List<Step> steps) {
         };
     }
 
-    /** {@link Recovery#phase} depends on the nodes, which Docker does not list without a leader. */
+    /**
+     * Infers the current step from the journal. {@link Recovery#phase} cannot be used here, because it depends on the
+     * nodes, which Docker does not list without a leader.
+     */
     private static Optional<RecoveryReport> withoutLeader(Recovery recovery) {
         World world = recovery.world();
         boolean restarting =

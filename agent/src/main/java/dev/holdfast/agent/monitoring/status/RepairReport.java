@@ -12,11 +12,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The status of the healer's routine repairs, such as rejoining the Swarm or restarting Docker. It covers all
- * rules except the forced new cluster, which is part of the {@link SwarmReport}.
+ * The status of the routine repairs of self-healing, such as rejoining the Swarm or restarting Docker. It covers all
+ * rules except the forced recovery, which is part of the {@link SwarmReport}.
  *
  * @param rules the current decision of each rule
- * @param holds why nodes should be paused or drained now, as this host sees it; empty unless it is a manager with a leader
+ * @param holds why nodes should be paused or drained now, as this host sees it; empty unless it is a manager with a
+ *     leader
  * @param recovery the progress of the quorum recovery that this host is performing, if any
  */
 public record RepairReport(List<RuleStatus> rules, List<HoldStatus> holds, Optional<RecoveryReport> recovery) {
@@ -34,13 +35,13 @@ public record RepairReport(List<RuleStatus> rules, List<HoldStatus> holds, Optio
     /** The label of one of the {@link Rules}, and its current decision. */
     public record RuleStatus(String name, @JsonUnwrapped PlanReport decision) {}
 
-    static RepairReport of(HealerStatus healer) {
+    static RepairReport of(HealerStatus healing) {
         List<RuleStatus> rules = Stream.of(Rules.values())
                 .filter(rule -> rule != Rules.FORCE)
                 .map(rule -> new RuleStatus(
-                        rule.label(), PlanReport.of(healer.round().plan(rule))))
+                        rule.label(), PlanReport.of(healing.round().plan(rule))))
                 .toList();
-        return new RepairReport(rules, holds(healer.round().world()), RecoveryReport.of(healer.round()));
+        return new RepairReport(rules, holds(healing.round().world()), RecoveryReport.of(healing.round()));
     }
 
     private static List<HoldStatus> holds(World world) {

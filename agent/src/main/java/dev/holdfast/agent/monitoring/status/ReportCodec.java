@@ -35,7 +35,7 @@ public final class ReportCodec {
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
             .build());
 
-    /** The keys of a VRRP instance whose values change with every advert. */
+    /** The keys of a VRRP instance whose values change with every advertisement. */
     private static final List<String> COUNTER_KEYS = List.of("advertsSent", "advertsReceived");
 
     /** The keys of a VRRP instance that a comparison of the hosts does not need. */

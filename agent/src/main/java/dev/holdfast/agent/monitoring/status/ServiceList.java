@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 
 /**
  * The Swarm's services, as the status page and {@code holdfast status --verbose} list them. The list is built from the
- * results that the healer already has, so it causes no request to Docker.
+ * results that the reconciler already has, so it causes no request to Docker.
  *
  * @param current false if Docker cannot list the services now, so that only their last known hosts are available
  * @param services at most {@value #MAX_SERVICES} services, sorted by state and then by name
@@ -59,13 +59,13 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
 
     /** What keeps a stateful service on the hosts that have its data. */
     public enum Pinning implements LabelledEnum {
-        /** A placement constraint does. */
+        /** A placement constraint pins the service. */
         PINNED,
-        /** A constraint that Holdfast has added, and will remove again, does. */
+        /** Holdfast has added a temporary pin, and will remove it again. */
         TEMPORARY_PIN,
         /** The service needs no pin, because each host runs its own replica. */
         ONE_PER_HOST,
-        /** Nothing does, so Swarm may reschedule the service away from its data. */
+        /** The service is not pinned, so Swarm may reschedule it away from its data. */
         NOT_PINNED
     }
 

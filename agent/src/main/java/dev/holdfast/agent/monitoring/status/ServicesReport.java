@@ -6,8 +6,8 @@ import dev.holdfast.swarm.core.services.ServiceHealth;
 import java.util.List;
 
 /**
- * The state of the Swarm's services in a {@link SwarmReport}. Their faults are findings. Without a leader Docker cannot
- * list tasks, so this is the healer's estimate of the {@link Outage}. Long lists are truncated.
+ * The state of the Swarm's services in a {@link SwarmReport}. Their faults are reported separately, as findings.
+ * Without a leader Docker cannot list tasks, so this is an estimate of the {@link Outage}. Long lists are truncated.
  *
  * @param known whether the state could be determined
  * @param text a summary for operators

@@ -13,16 +13,22 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Identifies the leftover entries in {@code docker node ls}, which exist because Swarm never removes a node that is
- * gone (moby/moby#24088). This only affects reporting: a leftover manager still counts toward the quorum.
+ * Identifies the stale entries in {@code docker node ls}. Swarm never removes a node by itself, so a decommissioned or
+ * rejoined host stays listed as {@code Down} until someone runs {@code docker node rm} (moby/moby#24088). Such entries
+ * must not be reported as failed hosts. This only affects reporting: a stale manager still counts toward the quorum.
  *
- * <p>A node that is down is a leftover if its host has rejoined as a new node. It is also one if its host is not a
- * member of the Holdfast cluster, and the user has forgotten or drained it, or this agent has never seen it ready and
- * no service is pinned to it.
+ * <p>A {@code Down} node is stale in any of these cases:
+ *
+ * <ul>
+ *   <li>Its host has rejoined the Swarm as a new node.
+ *   <li>Its host was removed from the cluster with {@code holdfast forget}.
+ *   <li>Its host is not a member of the Holdfast cluster, and the user has drained the node.
+ *   <li>Its host is not a member, this agent has never seen the node ready, and no service is pinned to it.
+ * </ul>
  */
 public record StaleNodes(World world, List<Member> members) {
 
-    /** Returns whether a peer that is expected but has never joined is only a leftover node's name or address. */
+    /** Returns whether a peer that is expected but has never joined is only a stale node's name or address. */
     public boolean explains(PeersStatus.Peer peer) {
         return !peer.member()
                 && !peer.connected()
@@ -30,7 +36,7 @@ public record StaleNodes(World world, List<Member> members) {
                         || (node.address().isPresent() && node.address().equals(peer.host()))));
     }
 
-    /** Returns whether the finding is only about leftover nodes, for which {@link #findings} has a note instead. */
+    /** Returns whether the finding is only about stale nodes, for which {@link #findings} has a note instead. */
     boolean explains(Finding finding) {
         Stream<TaskMap.Node> named = nodes().filter(node -> node.host().equals(finding.subject()));
         return switch (finding.code()) {
@@ -46,7 +52,7 @@ public record StaleNodes(World world, List<Member> members) {
         return !list.isEmpty() && list.stream().allMatch(this::isStale);
     }
 
-    /** Returns a note for each leftover node, or a warning if it is a manager. Empty without a leader. */
+    /** Returns a note for each stale node, or a warning if it is a manager. Empty without a leader. */
     Stream<Finding> findings() {
         return nodes().filter(this::isStale)
                 .flatMap(node -> world.node(node.id()).stream().map(listed -> describe(node, listed)));
@@ -90,7 +96,7 @@ public record StaleNodes(World world, List<Member> members) {
         if (!entries.isEmpty()) {
             return entries.stream().noneMatch(Member::isMember);
         }
-        // A drain by Holdfast does not show in drainedSince.
+        // drainedSince only records a drain by the user, not one by Holdfast.
         return node.drainedSince().isPresent() || (downSince.equals(node.firstListedAt()) && !isNeeded(node));
     }
 
@@ -100,7 +106,11 @@ public record StaleNodes(World world, List<Member> members) {
                 .anyMatch(service -> nodes().allMatch(other -> service.isAllowedOn(other.id()) == other.equals(node)));
     }
 
-    /** The Swarm may know a member under another name. However, a new host may also reuse an old one's address. */
+    /**
+     * Returns whether the node runs on the member's host. The name decides if the Swarm knows it, because a new host
+     * may reuse an old one's address. Otherwise the Swarm may know the member under another name, so the address or the
+     * reported node ID decides.
+     */
     private boolean belongsTo(TaskMap.Node node, Member member) {
         if (nodes().anyMatch(other -> other.host().equals(member.name()))) {
             return node.host().equals(member.name());

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 /**
  * The part of a {@link SwarmReport} that identifies the Swarm and lists its managers and nodes.
  *
- * @param nodeId the Swarm node id of the reporting host, if Docker reports one
- * @param clusterId the id of the Swarm, if known
+ * @param nodeId the Swarm node ID of the reporting host, if Docker reports one
+ * @param clusterId the ID of the Swarm, if known
  * @param stateVersion the version of the reporting host's Raft state
  * @param managers the members of the Raft group, as last known
  * @param nodes the first {@value #MAX_NODES} nodes; Docker lists nodes only while there is a leader
@@ -124,7 +124,10 @@ public record SwarmMembership(
         return managers.stream().anyMatch(manager -> manager.leader() && nodeId.equals(Optional.of(manager.id())));
     }
 
-    /** Returns whether Docker lists the host as alive. Raft notices the loss of a manager before the heartbeats do. */
+    /**
+     * Returns whether Docker lists the host as alive. For a manager, its Raft reachability is used, because Raft
+     * notices a failure before the node's heartbeats time out.
+     */
     boolean reaches(ClusterReport.Agent host) {
         return knownNodes()
                 .filter(host::hostsNode)
@@ -138,7 +141,10 @@ public record SwarmMembership(
         return new Quorum(managers.size(), (int) reachable);
     }
 
-    /** Returns the managers, and then all nodes: Docker lists no nodes without a leader, and the list is truncated. */
+    /**
+     * Returns the managers, followed by all nodes. The managers are included separately because Docker lists no nodes
+     * without a leader, and because the node list is truncated.
+     */
     public Stream<Node> knownNodes() {
         return Stream.concat(managers.stream().map(ManagerStatus::toNode), nodes.stream());
     }

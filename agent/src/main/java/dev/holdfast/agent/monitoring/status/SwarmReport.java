@@ -25,14 +25,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The state of the Swarm and of its healing from one host's point of view, taken from the healer's latest
- * reconciliation round. In JSON, the components of the unwrapped records are keys of this object.
+ * The state of the Swarm and of self-healing from one host's point of view, taken from the latest reconciliation round.
+ * In JSON, the components of the unwrapped records are keys of this object.
  *
  * @param enabled always true; {@link ReportCodec} writes false in place of a missing report
- * @param master whether the host is a VRRP MASTER, and so responsible for healing
- * @param forcePlan the current decision on whether to force
+ * @param master whether the host is a VRRP MASTER, and so responsible for a quorum recovery
+ * @param forcePlan the current decision on whether to force a new cluster
  * @param services the state of the services, if this host can assess it
- * @param refusals how often the healer has refused to act since the agent started, by the label of the reason
+ * @param refusals how often the reconciler has refused to act since the agent started, by the label of the reason
  */
 public record SwarmReport(
         boolean enabled,
@@ -46,10 +46,13 @@ public record SwarmReport(
         Map<String, Long> refusals,
         @JsonUnwrapped SwarmMembership membership) {
 
-    /** Longer than an idle agent's interval between two polls of Docker. */
+    /** A view that is this old is stale. This is longer than an idle agent's interval between two polls of Docker. */
     private static final Duration STALE_AFTER = Duration.ofSeconds(12);
 
-    /** Refusals about the witness and the choice of a host, neither of which an operator's recovery depends on. */
+    /**
+     * The reasons that block only an automatic recovery. They concern the witness and the choice of the recovering
+     * manager, which do not matter when an operator starts the recovery.
+     */
     private static final Set<Reason> ONLY_FOR_AUTOMATIC_RECOVERY = Set.of(
             Reason.NO_WITNESS,
             Reason.WITNESS_IS_SELF,
@@ -83,9 +86,9 @@ public record SwarmReport(
         }
     }
 
-    static SwarmReport of(HealerStatus healer) {
-        World world = healer.round().world();
-        Plan forcePlan = healer.round().plan(Rules.FORCE);
+    static SwarmReport of(HealerStatus healing) {
+        World world = healing.round().world();
+        Plan forcePlan = healing.round().plan(Rules.FORCE);
         boolean responsibleForLostQuorum =
                 world.docker().is(SwarmState.NO_LEADER) && forcePlan.reason() != Reason.NOT_MASTER;
         Optional<ServicesReport> services = ServiceHealth.of(world).map(ServicesReport::of);
@@ -93,20 +96,22 @@ public record SwarmReport(
             services = Optional.of(
                     ServicesReport.of(Outage.of(world, world.docker().leaderSeenAt())));
         }
-        Map<Reason, Long> refusals = healer.refusals();
+        Map<Reason, Long> refusals = healing.refusals();
         return new SwarmReport(
                 /* enabled= */ true,
                 LastPoll.of(world.docker()),
                 world.config().heal().mode(),
                 world.responsibilities().isMaster(),
                 PlanReport.of(forcePlan),
-                ForceStatus.of(healer, responsibleForLostQuorum),
+                ForceStatus.of(healing, responsibleForLostQuorum),
                 services,
                 refusals.keySet().stream().collect(Collectors.toMap(Reason::label, refusals::get)),
                 SwarmMembership.of(world));
     }
 
-    /** Returns whether it falls to this host to heal: as MASTER, or because a MASTER has asked it to. */
+    /**
+     * Returns whether this host is responsible for a quorum recovery: as MASTER, or because a MASTER has delegated it.
+     */
     public boolean isResponsible() {
         return master || !force.conditions().isEmpty();
     }
@@ -124,19 +129,27 @@ public record SwarmReport(
         return lastPoll.state().equals(Optional.of(state));
     }
 
-    /** Returns whether the next poll is overdue. A Docker daemon that loses its leader blocks requests for 20 s. */
+    /**
+     * Returns whether the next poll is overdue. When the Swarm loses its leader, Docker blocks each Swarm request for
+     * up to 20 s ({@code swarmRequestTimeout} in Moby), so the last result may still name a leader that is gone.
+     */
     boolean isStale(Instant now) {
         return lastPoll.observedAt()
                 .filter(time -> !now.isBefore(time.plus(STALE_AFTER)))
                 .isPresent();
     }
 
-    /** Returns whether the healer only waits for the configured hold time or for fresh data, before it decides. */
+    /**
+     * Returns whether the decision on a forced recovery is only waiting for the configured hold time or for fresh data.
+     */
     public boolean isUndecided() {
         return forcePlan.hasReason(Reason.HOLD) || forcePlan.hasReason(Reason.STALE_EVIDENCE);
     }
 
-    /** Returns what the operator can do on that host about its decision not to force, if anything. */
+    /**
+     * Returns what the operator can do on the reporting host about its decision not to force a new cluster, if
+     * anything.
+     */
     Optional<String> remedy() {
         boolean policyDecides = is(SwarmState.NO_LEADER) && !(policy == HealMode.MANUAL && reportsObstacle());
         return policy.reasonNotToForce()
@@ -145,7 +158,7 @@ public record SwarmReport(
                 .flatMap(Advice::remedy);
     }
 
-    /** Returns whether the healer refuses to force for a reason that the operator needs to know. */
+    /** Returns whether the host refuses to force a new cluster for a reason that the operator needs to know. */
     boolean reportsObstacle() {
         boolean irrelevant = policy == HealMode.MANUAL
                 && forcePlan

@@ -71,7 +71,10 @@ public record SwarmSummary(
                 .map(spare -> Math.max(0, spare));
     }
 
-    /** Prefers a reliable view, and then that of the MASTER, which is responsible for recovery. */
+    /**
+     * Selects the host whose view is shown. A reliable view is preferred, and then that of the host that is responsible
+     * for a recovery.
+     */
     private static Optional<Agent> selectSource(List<Agent> agents, Instant now) {
         return agents.stream()
                 .filter(agent -> agent.swarm()
@@ -115,7 +118,7 @@ public record SwarmSummary(
                 .filter(agent ->
                         recoveryOf(agent).filter(RecoveryReport::forced).isPresent())
                 .findFirst()
-                .or(() -> presence.findHealer().filter(_ -> !presence.hasLeader()))
+                .or(() -> presence.findResponsibleManager().filter(_ -> !presence.hasLeader()))
                 .flatMap(agent -> recoveryOf(agent).map(report -> new RunningRecovery(agent.name(), report.steps())));
     }
 

@@ -20,13 +20,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides whether a finding is a problem, is expected, or follows from another one. What is expected becomes a note or
- * is dropped, and {@link RootCauses} has the table of causes. All views and the problem tracker start from its result.
+ * Decides whether a finding is a real problem, is expected, or is caused by another finding. An expected finding, for
+ * example about a host that is rebooting, becomes a note or is dropped. {@link RootCauses} has the table of causes and
+ * effects.
+ *
+ * <p>Triage has two passes: {@link #ofHost} on the host that made the findings, and {@link #ofCluster} on the combined
+ * findings of all hosts. All views and the problem tracker work with its result.
  */
 final class Triage {
 
-    /** Every force and its recovery cause these for a while. They are reported if the recovery ends or stalls. */
-    private static final Set<FindingCode> SIDE_EFFECTS_OF_REPAIR = Set.of(
+    /**
+     * Every forced recovery causes these findings for a while. They are only reported if they outlast the recovery, or
+     * if it stalls.
+     */
+    private static final Set<FindingCode> SIDE_EFFECTS_OF_RECOVERY = Set.of(
             FindingCode.DOCKER_DOWN,
             FindingCode.SWARM_NO_LEADER,
             FindingCode.SWARM_NODE_UNHEALTHY,
@@ -42,7 +49,7 @@ final class Triage {
     private final PlannedWork planned;
     private final Optional<World> world;
     private final TaskMap taskMap;
-    private final List<TaskMap.Node> away;
+    private final List<TaskMap.Node> absentNodes;
     private final Optional<StaleNodes> stale;
 
     private Triage(PlannedWork planned, Optional<World> world) {
@@ -51,59 +58,64 @@ final class Triage {
         this.taskMap = world.filter(World::hasLeader)
                 .map(known -> known.persistentState().taskMap())
                 .orElse(TaskMap.EMPTY);
-        this.away = nodesOf(member ->
+        this.absentNodes = nodesOf(member ->
                 member.isMember() && (member.maintenance() || planned.absent().contains(member.name())));
         this.stale = world.filter(World::hasLeader).map(known -> new StaleNodes(known, planned.members()));
     }
 
-    /** Judges this host's findings. That needs the placement of the services, which its report does not carry. */
+    /**
+     * Triages this host's findings. This must run on the host itself, because it needs the placement of the services,
+     * which the host's report does not include.
+     */
     static List<Finding> ofHost(List<Finding> findings, PlannedWork planned, Optional<World> world) {
         Triage triage = new Triage(planned, world);
-        boolean repairing = findings.stream().anyMatch(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS);
-        Stream<Finding> judged = findings.stream()
-                .filter(finding -> !(repairing && SIDE_EFFECTS_OF_REPAIR.contains(finding.code())))
+        boolean recovering = findings.stream().anyMatch(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS);
+        Stream<Finding> triaged = findings.stream()
+                .filter(finding -> !(recovering && SIDE_EFFECTS_OF_RECOVERY.contains(finding.code())))
                 .filter(finding -> !triage.isPlanned(finding))
                 .filter(finding ->
                         triage.stale.filter(nodes -> nodes.explains(finding)).isEmpty())
                 .map(triage::noteIfHarmless);
-        return Stream.concat(judged, triage.reminders()).toList();
+        return Stream.concat(triaged, triage.reminders()).toList();
     }
 
-    /** Judges the findings of all hosts, and returns the root causes with their effects. */
+    /** Triages the findings of all hosts, and returns the root causes with their effects. */
     static List<Finding> ofCluster(List<Finding> findings, Presence presence) {
         return RootCauses.group(findings.stream()
                 .filter(finding -> switch (finding.code()) {
-                    // An operator who takes a host out of service accepts that an address may have no standby host.
+                    // An operator who takes a host out of service accepts that a VIP may have no failover target.
                     case NO_FAILOVER_TARGET -> !presence.hasPlannedWork();
-                    // The subject is a host only if the Swarm itself has a leader.
+                    // Ignore a host in maintenance mode that has lost contact with the leader. The subject is only a
+                    // host name if the Swarm itself has a leader.
                     case SWARM_NO_LEADER ->
                         presence.reports()
                                 .noneMatch(host ->
                                         host.maintenance() && host.node().equals(finding.subject()));
-                    // A host that is cut off can't judge the others.
-                    case NODE_DOWN, OVERLAY_BROKEN, OVERLAY_PACKETS_LOST, SERVICE_UNREACHABLE -> !presence.isCutOff();
+                    // An isolated host cannot assess the other hosts.
+                    case NODE_DOWN, OVERLAY_BROKEN, OVERLAY_PACKETS_LOST, SERVICE_UNREACHABLE -> !presence.isIsolated();
                     default -> true;
                 })
-                // Another witness would not help a host that is cut off, nor would starting the managers.
+                // Drop the recommended actions on an isolated host, because neither another witness nor starting the
+                // managers would help.
                 .map(finding ->
-                        presence.isCutOff() && finding.host().isPresent() ? finding.withRemedy(List.of()) : finding)
+                        presence.isIsolated() && finding.host().isPresent() ? finding.withRemedy(List.of()) : finding)
                 .toList());
     }
 
     private boolean isPlanned(Finding finding) {
-        if (planned.inMaintenance() && isExcusedByMaintenance(finding.code())) {
+        if (planned.inMaintenance() && isExpectedInMaintenance(finding.code())) {
             return true;
         }
-        List<String> awayHosts = away.stream().map(TaskMap.Node::host).toList();
+        List<String> absentHosts = absentNodes.stream().map(TaskMap.Node::host).toList();
         return switch (finding.code()) {
             case NO_FAULT_TOLERANCE ->
-                planned.inMaintenance() || (!finding.failsOn().isEmpty() && awayHosts.containsAll(finding.failsOn()));
+                planned.inMaintenance() || (!finding.failsOn().isEmpty() && absentHosts.containsAll(finding.failsOn()));
             case NODE_DOWN,
                     CHECK_PENDING,
                     OVERLAY_BROKEN,
                     DOCKER_RULES_MISSING,
                     OVERLAY_PACKETS_LOST,
-                    NODE_RETURN_UNPROTECTED -> awayHosts.contains(finding.subject());
+                    NODE_RETURN_UNPROTECTED -> absentHosts.contains(finding.subject());
             default -> false;
         };
     }
@@ -120,8 +132,8 @@ final class Triage {
                 && service.filter(this::waitsForPlannedWork).isPresent()) {
             return finding.asTemporaryNote().withRemedy(List.of());
         }
-        // While a host reboots, services on other hosts may fail too, because they need one that waits for it.
-        // After a restart, this host is itself listed as absent until it has heard a peer.
+        // While a host reboots, services on other hosts may fail too, because they depend on a service that is pinned
+        // to it. This host is excluded, because after a restart it is listed as absent until it has reached a peer.
         boolean hostReboots =
                 nodesOf(member -> planned.absent().contains(member.name()) && !member.maintenance()).stream()
                         .anyMatch(node -> !world.flatMap(World::nodeId).equals(Optional.of(node.id())));
@@ -135,7 +147,7 @@ final class Triage {
                 && !crashes;
         boolean inessential =
                 service.filter(found -> !found.spec().isEssential()).isPresent();
-        boolean temporary = (rebootExplains || (serves && nodesComeOrGo()))
+        boolean temporary = (rebootExplains || (serves && haveReadyNodesChangedRecently()))
                 && service.filter(this::cannotStart).isEmpty();
         if (inessential) {
             return finding.asNote();
@@ -143,7 +155,10 @@ final class Triage {
         return temporary ? finding.asTemporaryNote() : finding;
     }
 
-    /** A bad image or an impossible constraint has nothing to do with hosts that come and go. */
+    /**
+     * Returns whether the service's tasks cannot start at all, for example because of a bad image or an impossible
+     * constraint. A rebooting host does not explain that.
+     */
     private boolean cannotStart(TaskMap.Service service) {
         return world.flatMap(World::workload)
                 .map(workload ->
@@ -152,7 +167,7 @@ final class Triage {
                 .isPresent();
     }
 
-    /** Returns whether this node is drained, which is how an operator keeps work and the address off a host. */
+    /** Returns whether this node is drained, which is how an operator keeps tasks and the VIP off a host. */
     private boolean isDrained() {
         return world.flatMap(World::nodeId)
                 .map(taskMap.nodes()::get)
@@ -160,7 +175,7 @@ final class Triage {
                 .isPresent();
     }
 
-    private boolean nodesComeOrGo() {
+    private boolean haveReadyNodesChangedRecently() {
         return world.filter(known -> known.transientState()
                         .stableSince()
                         .readyNodes()
@@ -169,7 +184,10 @@ final class Triage {
                 .isPresent();
     }
 
-    /** Returns what the operator's own steps have left open. */
+    /**
+     * Returns reminders about stale nodes that should be removed, and about services that depend on a host in
+     * maintenance mode.
+     */
     private Stream<Finding> reminders() {
         Stream<Finding> notRemoved = stale.stream().flatMap(StaleNodes::findings);
         Stream<Finding> dependents = nodesOf(member -> member.isMember() && member.maintenance()).stream()
@@ -177,18 +195,21 @@ final class Triage {
         return Stream.concat(notRemoved, dependents);
     }
 
-    /** Returns whether the service needs nodes that are away: all that it may use, or one for each of its replicas. */
+    /**
+     * Returns whether the service is only waiting for nodes whose absence is planned. That is the case if it may use
+     * such a node, and already runs on every other node that it may use.
+     */
     private boolean waitsForPlannedWork(TaskMap.Service service) {
         Set<String> others = allowedNodes(service);
-        boolean usesAwayNode =
-                others.removeAll(away.stream().map(TaskMap.Node::id).toList());
-        return usesAwayNode && service.runningOn().containsAll(others);
+        boolean usesAbsentNode =
+                others.removeAll(absentNodes.stream().map(TaskMap.Node::id).toList());
+        return usesAbsentNode && service.runningOn().containsAll(others);
     }
 
     /** Returns whether the service has no task left until the nodes return, so that its clients may crash. */
     private boolean isDownForPlannedWork(TaskMap.Service service) {
         return waitsForPlannedWork(service)
-                && away.stream().map(TaskMap.Node::id).toList().containsAll(service.runningOn());
+                && absentNodes.stream().map(TaskMap.Node::id).toList().containsAll(service.runningOn());
     }
 
     private Optional<Finding> findDependents(TaskMap.Node node) {
@@ -210,7 +231,7 @@ final class Triage {
 
     private Set<String> allowedNodes(TaskMap.Service service) {
         return taskMap.nodes().values().stream()
-                .filter(node -> node.active() || away.contains(node))
+                .filter(node -> node.active() || absentNodes.contains(node))
                 .filter(node -> stale.filter(nodes -> nodes.isStale(node)).isEmpty())
                 .map(TaskMap.Node::id)
                 .filter(service::isAllowedOn)
@@ -218,10 +239,10 @@ final class Triage {
     }
 
     /**
-     * Maintenance excuses what concerns only this host. Cluster-wide problems are still reported during maintenance,
-     * because this host may be the only one left.
+     * Returns whether a finding is expected while this host is in maintenance mode, which is true of those that concern
+     * only this host. Cluster-wide problems are still reported, because this host may be the only one left.
      */
-    private static boolean isExcusedByMaintenance(FindingCode code) {
+    private static boolean isExpectedInMaintenance(FindingCode code) {
         return switch (code) {
             // These describe the reporting host's own Docker daemon, network or ports, whatever their scope is.
             case DOCKER_DOWN,
@@ -231,14 +252,17 @@ final class Triage {
                     PORTS_UNREACHABLE,
                     VIP_UNUSABLE,
                     HTTP_BIND_FAILED -> true;
-            // Maintenance often ends with a restart, which this would prevent.
+            // Maintenance often ends with a restart, and the agent would not start with an invalid configuration.
             case CONFIGURATION_REJECTED -> false;
             // For the rest the scope decides: CLUSTER means that all hosts report one and the same problem.
             default -> code.scope() != FindingCode.Scope.CLUSTER;
         };
     }
 
-    /** The Swarm may know a member under another name, so addresses count too. */
+    /**
+     * Returns the nodes of the members that match the condition. Nodes are matched by name or by address, because the
+     * Swarm may know a member under another name.
+     */
     private List<TaskMap.Node> nodesOf(Predicate<Member> condition) {
         return taskMap.nodes().values().stream()
                 .filter(node -> planned.members().stream()

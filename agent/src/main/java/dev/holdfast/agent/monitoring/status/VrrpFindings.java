@@ -26,11 +26,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Compares the VRRP instances of all hosts for {@link ClusterFindings}. It finds virtual addresses with two MASTERs,
- * with none, or without a BACKUP, and settings that would spoil a failover.
+ * Compares the VRRP instances of all hosts for {@link ClusterFindings}. It finds VIPs with two MASTERs, with none, or
+ * without a BACKUP, and settings that would break a failover.
  *
- * <p>Each {@link AddressGroup} (addresses that fail over together) is checked separately. One cause, such as a
- * firewall, often affects many groups, so problems that differ only in their addresses become one finding.
+ * <p>Each {@link AddressGroup} (VIPs that fail over together) is checked separately. One cause, such as a firewall,
+ * often affects many groups, so problems that differ only in their VIPs become one finding.
  */
 final class VrrpFindings {
     private static final int MAX_FINDINGS = 50;
@@ -38,7 +38,9 @@ final class VrrpFindings {
     /** A failover briefly leaves two MASTERs or none, so a state counts as settled only after this time. */
     private static final Duration SETTLE_TIME = Duration.ofSeconds(4);
 
-    /** The settings, by display name, on which VRRP instances must agree in order to accept each other's adverts. */
+    /**
+     * The settings, by display name, on which VRRP instances must agree in order to accept each other's advertisements.
+     */
     private static final List<Map.Entry<String, Function<InstanceReport.Config, Object>>> MUST_AGREE = List.of(
             Map.entry("virtual router IDs", InstanceReport.Config::vrid),
             Map.entry("VRRP versions", InstanceReport.Config::version),
@@ -51,7 +53,7 @@ final class VrrpFindings {
     private final long unreachableCount;
     private final Map<Template, List<AddressGroup>> groupsByProblem = new LinkedHashMap<>();
 
-    /** A finding without its addresses, with which its title ends. */
+    /** A finding without its VIPs, which {@link #toFinding} appends to the title. */
     private record Template(FindingCode code, String title, String detail, String remedy) {
         Finding toFinding(List<AddressGroup> groups) {
             List<String> addresses =
@@ -79,7 +81,7 @@ final class VrrpFindings {
                 agents.stream().filter(agent -> !agent.isResponding()).count();
     }
 
-    /** Returns the problems of the virtual addresses. The first agent must be this host. */
+    /** Returns the problems of the VIPs. The first agent must be this host. */
     static List<Finding> of(List<Agent> agents, Presence presence) {
         return new VrrpFindings(agents, presence).collect();
     }
@@ -120,7 +122,7 @@ final class VrrpFindings {
     private void checkNoMaster(AddressGroup group) {
         boolean hasMaster = !group.membersIn(VrrpState.MASTER).isEmpty()
                 || group.advertisingMaster().isPresent();
-        // A host that this agent has never heard may well hold the address.
+        // A host that has never responded to this agent may well own the VIP, so allow it time to connect.
         boolean heardAll = agents.stream()
                         .allMatch(agent ->
                                 agent.isResponding() || agent.answeredAt().isPresent())
@@ -132,7 +134,7 @@ final class VrrpFindings {
         Duration settleTime = heardAll ? SETTLE_TIME : KnownPeers.FIRST_CONTACT_TIMEOUT;
         boolean settled = group.members().stream()
                 .noneMatch(member -> now.isBefore(member.since().plus(settleTime)));
-        boolean otherHostsUnknown = agents.getFirst().lacksPeerChannel() || presence.isCutOff();
+        boolean otherHostsUnknown = agents.getFirst().lacksPeerChannel() || presence.isIsolated();
         if (hasMaster || !settled || otherHostsUnknown) {
             return;
         }
@@ -264,8 +266,9 @@ final class VrrpFindings {
     }
 
     /**
-     * Returns the priorities that the configured weights can cause. A tracked file has no fixed effect. The Swarm's
-     * penalty is not configured, and comes with a hand-over.
+     * Returns the range of priorities that the configured weights can cause. File trackers are ignored because they
+     * have no fixed effect. So is the Swarm tracker, because its penalty is not configured, and is accompanied by a
+     * handover.
      */
     private static PriorityRange priorityRange(Member member) {
         return new PriorityRange(

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * The VRRP part of a {@link HostReport}.
  *
  * @param instances the configured instances, in the order of the configuration
- * @param serviceAddresses the virtual addresses that follow the containers of a Swarm service
+ * @param serviceAddresses the VIPs that follow the containers of a Swarm service
  * @param startsAt the end of the startup delay, while that delay keeps all instances passive
  * @param strayRejects the numbers of rejected packets that belong to no instance, by interface and reason
  */

@@ -24,9 +24,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Feeds the {@link ProblemTracker} with the reports of all hosts, every few seconds and whenever somebody asks. The
- * status and the page read the report here, and the metrics the tracker's state; the log, the history and the alerts
- * are given that state. Thread-safe.
+ * Drives the monitoring pipeline. Every few seconds, and whenever the status is requested, it collects the reports of
+ * all hosts and feeds them to the {@link ProblemTracker}. It then passes the tracker's state to the log, the history
+ * and the alerts. The status, the status page and the metrics read the latest result from here. This class is
+ * thread-safe.
  */
 public final class ClusterMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMonitor.class);
@@ -49,7 +50,7 @@ public final class ClusterMonitor {
     /** The {@link System#nanoTime} at which the poll for {@link #latest} began. */
     private volatile long polledNanos;
 
-    // Only the page's job uses these.
+    // Only the status page's job uses these fields, through refreshIfChanged.
     private Optional<Outline> viewedOutline = Optional.empty();
     private long changedNanos;
 
@@ -70,7 +71,7 @@ public final class ClusterMonitor {
                 "cluster-monitor", interval, () -> statusService.snapshot().ifPresent(this::poll));
     }
 
-    /** Goes on with the problems of the agent's previous run. */
+    /** Resumes the problems that were open when the agent's previous run ended. */
     public synchronized void resume(List<Finding> open) {
         tracker.resume(open, HealClock.system().timestamp());
     }
@@ -103,12 +104,15 @@ public final class ClusterMonitor {
         if (!unchanged) {
             changedNanos = now;
         }
-        // The other hosts may need a moment to follow a change.
-        boolean calm = now - changedNanos > POLL_INTERVAL.toNanos() && now - polledNanos < POLL_INTERVAL.toNanos();
-        return calm && latest.isPresent() ? latest.map(Problems::report) : refresh();
+        // Keep polling for a while after a change, because the other hosts may need a moment to reflect it.
+        boolean settled = now - changedNanos > POLL_INTERVAL.toNanos() && now - polledNanos < POLL_INTERVAL.toNanos();
+        return settled && latest.isPresent() ? latest.map(Problems::report) : refresh();
     }
 
-    /** What this host knows of the cluster without asking, less the counters. */
+    /**
+     * A summary of what this host knows about the cluster without polling the others, used to detect changes. Counters
+     * are left out, because they change constantly.
+     */
     private record Outline(List<Finding> findings, List<List<?>> routers, List<List<?>> peers, PlannedWork planned) {
         static Outline of(AgentStatus status) {
             return new Outline(

@@ -32,9 +32,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/**
- * Makes the {@link HostReport} of this host, and collects those of all hosts for the {@link ClusterMonitor}.
- */
+/** Creates the {@link HostReport} of this host, and collects those of all hosts for the {@link ClusterMonitor}. */
 public final class StatusService {
 
     private final Supplier<Optional<AgentStatus>> snapshots;
@@ -122,7 +120,7 @@ public final class StatusService {
 
     private HostReport toReport(AgentStatus status) {
         List<InetAddress> ownAddresses = ownAddresses();
-        // Strip the IPv6 scope id: it names a local interface, which is meaningless on another host.
+        // Strip the IPv6 scope ID: it names a local interface, which is meaningless on another host.
         List<String> addresses = ownAddresses.stream()
                 .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
                 .toList();
@@ -133,7 +131,7 @@ public final class StatusService {
         return HostReport.of(status, new HostReport.Network(addresses, interfaces));
     }
 
-    /** Returns this host's routable addresses, without the virtual addresses, which move between hosts. */
+    /** Returns this host's routable addresses, without the VIPs, which move between hosts. */
     private List<InetAddress> ownAddresses() {
         Set<InetAddress> virtual = config.get().swarm().vips();
         return LocalAddresses.ofThisHost().current().stream()

@@ -21,13 +21,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Predicts which host would hold a group of virtual addresses after a simulated loss, by applying VRRP's
- * election rules to the group's members (one VRRP instance on each host). Part of {@link WhatIf}.
+ * Predicts which host would own a group of VIPs after a simulated loss, by applying VRRP's election rules to the
+ * group's members (one VRRP instance on each host). Part of {@link WhatIf}.
  *
- * <p>A <em>tracker</em> is a health check of an instance. When it fails, the instance loses the tracker's weight
- * from its priority or, if the weight is 0, enters FAULT and cannot hold the addresses.
+ * <p>A <em>tracker</em> is a health check of an instance. When it fails, the instance loses the tracker's weight from
+ * its priority or, if the weight is 0, enters FAULT and cannot own the VIPs.
  *
- * @param holders the hosts that would hold the addresses; several if they could not reach each other
+ * @param holders the hosts that would own the VIPs; several if they could not reach each other
  * @param afterMillis the maximum duration of the failover; 0 if there is none, or if it depends on Docker
  * @param text the forecast as a sentence for operators
  */
@@ -36,19 +36,19 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
     /** Returns the forecast of the first special case that applies, or else that of an ordinary election. */
     static AddressForecast of(AddressGroup group, SimulatedLoss loss, boolean losesQuorum) {
         if (group.addresses().stream().allMatch(loss::isOnLostNetwork)) {
-            return heldBy(group, List.of(), "becomes unreachable, because its network is down.");
+            return ownedBy(group, List.of(), "becomes unreachable, because its network is down.");
         }
         List<Member> eligible =
-                group.members().stream().filter(member -> canHold(member, loss)).toList();
+                group.members().stream().filter(member -> canOwn(member, loss)).toList();
         List<String> masters = findMastersWithoutElection(eligible, loss);
         if (masters.size() > 1) {
             String outcome = "is owned by " + String.join(" and ", masters)
                     + " at the same time, because they cannot receive each other's advertisements.";
-            return heldBy(group, masters, outcome);
+            return ownedBy(group, masters, outcome);
         }
         Optional<String> externalMaster = findExternalMaster(group, loss);
         if (externalMaster.isPresent()) {
-            return heldBy(group, List.of(externalMaster.get()), "stays on " + externalMaster.get() + ".");
+            return ownedBy(group, List.of(externalMaster.get()), "stays on " + externalMaster.get() + ".");
         }
         if (losesQuorum && eligible.isEmpty()) {
             Optional<AddressForecast> recovery = predictRecoveryFromFault(group, loss);
@@ -59,22 +59,24 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         return predictElection(group, eligible, loss);
     }
 
-    /** Returns a surviving MASTER that is known only from its adverts, such as a host that still runs keepalived. */
+    /**
+     * Returns a surviving MASTER that is known only from its advertisements, such as a host that still runs keepalived.
+     */
     private static Optional<String> findExternalMaster(AddressGroup group, SimulatedLoss loss) {
         return group.advertisingMaster()
                 .filter(master -> group.membersIn(VrrpState.MASTER).isEmpty() && !loss.isLost(master));
     }
 
     /**
-     * Covers a lost quorum with no host left that can hold the addresses. Without a leader, the Swarm tracker checks
-     * "only Docker itself", and ignores a closed port or a drained node. A host that was in FAULT for such a reason can
-     * then become MASTER and heal the Swarm.
+     * Covers a lost quorum that leaves no host eligible for the VIPs. Without a leader, the Swarm tracker only requires
+     * Docker to respond, and ignores, for example, that the node is drained. A host that was in FAULT for such a reason
+     * can then become MASTER and recover the Swarm.
      */
     private static Optional<AddressForecast> predictRecoveryFromFault(AddressGroup group, SimulatedLoss loss) {
         String when =
                 " once Docker reports the lost quorum, because without a leader the Swarm tracker only requires Docker to respond.";
         return findHostThatRecovers(group, loss)
-                .map(host -> heldBy(group, List.of(host), "fails over to " + host + when));
+                .map(host -> ownedBy(group, List.of(host), "fails over to " + host + when));
     }
 
     private static AddressForecast predictElection(AddressGroup group, List<Member> eligible, SimulatedLoss loss) {
@@ -86,10 +88,12 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         String outcome = masters.isEmpty()
                 ? "becomes unreachable, because no host can take it over."
                 : "stays on " + masters.getFirst() + ".";
-        return heldBy(group, masters, outcome);
+        return ownedBy(group, masters, outcome);
     }
 
-    /** Returns the hosts that are MASTER now, or would become MASTER because no advert could reach them any more. */
+    /**
+     * Returns the hosts that are MASTER now, or would become MASTER because no advertisement could reach them any more.
+     */
     private static List<String> findMastersWithoutElection(List<Member> eligible, SimulatedLoss loss) {
         return eligible.stream()
                 .filter(member -> member.instance().state() == VrrpState.MASTER || losesVrrpInterface(member, loss))
@@ -97,7 +101,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
                 .toList();
     }
 
-    private static AddressForecast heldBy(AddressGroup group, List<String> holders, String outcome) {
+    private static AddressForecast ownedBy(AddressGroup group, List<String> holders, String outcome) {
         return new AddressForecast(group.addresses(), holders, /* afterMillis= */ 0, group.describe() + ": " + outcome);
     }
 
@@ -133,8 +137,8 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
     }
 
     /**
-     * Returns whether the loss would make the BACKUP preempt the MASTER. A BACKUP that already has the higher
-     * priority is deliberately not preempting, for example after a hand-over.
+     * Returns whether the loss would make the BACKUP preempt the MASTER. A BACKUP that already has the higher priority
+     * is deliberately not preempting, for example after a handover.
      */
     private static boolean preempts(Member backup, Member master, SimulatedLoss loss) {
         return backup.instance().config().preempt()
@@ -142,7 +146,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
                 && priorityAfterLoss(backup, loss) > priorityAfterLoss(master, loss);
     }
 
-    private static boolean canHold(Member member, SimulatedLoss loss) {
+    private static boolean canOwn(Member member, SimulatedLoss loss) {
         return !loss.isLost(member.host())
                 && (member.instance().state() == VrrpState.MASTER
                         || member.instance().state() == VrrpState.BACKUP)
@@ -208,8 +212,8 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
     }
 
     /**
-     * Returns the BACKUP's master-down interval, which is based on the MASTER's advert interval (RFC 9568, section
-     * 6.1).
+     * Returns the BACKUP's master-down interval, which is based on the MASTER's advertisement interval (RFC 9568,
+     * section 6.1).
      */
     private static long masterDownMillis(Member backup, int priority, AddressGroup group) {
         Member master = group.membersIn(VrrpState.MASTER).stream().findFirst().orElse(backup);

@@ -11,11 +11,10 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * Predicts whether Holdfast would restore a lost quorum by forcing a new cluster. The prediction comes from the
- * agents that would make that decision, each of which simulates the loss with its real rules. Part of
- * {@link WhatIf}.
+ * Predicts whether Holdfast would restore a lost quorum by forcing a new cluster. The prediction comes from the agents
+ * that would make that decision, each of which simulates the loss with its real rules. Part of {@link WhatIf}.
  *
- * @param host the host that would decide; empty if no host would hold a virtual address
+ * @param host the host that would decide; empty if no host would own a VIP
  * @param plan that host's decision
  * @param reason the reason that {@code holdfast status} would show; empty if the host gave no forecast
  * @param afterSeconds the time from the loss to the forced new cluster
@@ -30,7 +29,7 @@ public record HealingForecast(
             0,
             "Holdfast does not recover the quorum, because only a MASTER starts a recovery and no agent would own a VIP.");
 
-    /** Sorts a host that heals first, and a host that merely defers to another MASTER last. */
+    /** Sorts a host that would recover the quorum first, and a host that merely defers to another MASTER last. */
     private static final Comparator<HealingForecast> MOST_RELEVANT_FIRST = Comparator.comparing(
                     (HealingForecast forecast) -> !forecast.heals())
             .thenComparing(forecast -> forecast.reason().equals(Optional.of(Reason.OTHER_MASTER)));
@@ -44,7 +43,7 @@ public record HealingForecast(
                 .orElse(WITHOUT_MASTER);
     }
 
-    /** Requests the forecast of a MASTER or, if that MASTER would delegate the healing, of its delegate. */
+    /** Requests the forecast of a MASTER or, if that MASTER would delegate the recovery, of its delegate. */
     private static HealingForecast requestFrom(
             String master, HypotheticalLoss loss, BiFunction<String, PeerRequest, PeerReply> agents) {
         PeerReply reply = agents.apply(master, new PeerRequest.WhatIf(loss, /* master= */ true, Optional.empty()));

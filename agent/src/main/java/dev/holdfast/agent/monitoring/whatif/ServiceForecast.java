@@ -27,7 +27,7 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
         NO_LEADER,
         /** The restart policy allows no replacement. */
         ENDS,
-        /** The healer constrains the service to the lost node, because that node has its data. */
+        /** Holdfast pins the service to the lost node, because that node has its data. */
         WAITS
     }
 
@@ -35,10 +35,10 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
      * Returns a forecast for each service that would lose a task.
      *
      * @param keepsQuorum whether the Swarm would keep its quorum
-     * @param healed whether the healer would restore a lost quorum
+     * @param recovered whether Holdfast would restore a lost quorum
      */
-    static List<ServiceForecast> of(Placements placements, SimulatedLoss loss, boolean keepsQuorum, boolean healed) {
-        Rescheduler rescheduler = new Rescheduler(placements, loss, keepsQuorum, healed);
+    static List<ServiceForecast> of(Placements placements, SimulatedLoss loss, boolean keepsQuorum, boolean recovered) {
+        Rescheduler rescheduler = new Rescheduler(placements, loss, keepsQuorum, recovered);
         List<ServiceForecast> forecasts = new ArrayList<>();
         for (Placements.Service service : placements.services()) {
             int tasks = service.nodeIds().size();
@@ -67,15 +67,15 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
     private static final class Rescheduler {
         private final List<Placements.Node> survivingNodes;
         private final boolean keepsQuorum;
-        private final boolean healed;
+        private final boolean recovered;
         private Placements placements;
 
-        Rescheduler(Placements placements, SimulatedLoss loss, boolean keepsQuorum, boolean healed) {
+        Rescheduler(Placements placements, SimulatedLoss loss, boolean keepsQuorum, boolean recovered) {
             this.survivingNodes = placements.nodes().stream()
                     .filter(node -> !loss.isLost(node.id()))
                     .toList();
             this.keepsQuorum = keepsQuorum;
-            this.healed = healed;
+            this.recovered = recovered;
             this.placements = placements;
         }
 
@@ -93,12 +93,13 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
                 return create(
                         service, Outcome.NO_PLACE, "stays down, because no remaining node can run it." + requirements);
             }
-            if (!keepsQuorum && !healed) {
+            if (!keepsQuorum && !recovered) {
                 return create(service, Outcome.NO_LEADER, "is down until the Swarm has a leader again.");
             }
-            // Swarm itself moves a service away from its local volumes. Only a heal adds a constraint against that.
+            // Swarm itself reschedules a service away from its local volumes. Only a recovery adds a pin to prevent
+            // that.
             boolean wouldLeaveData = service.spec().canMoveAwayFromData();
-            if (healed && wouldLeaveData) {
+            if (recovered && wouldLeaveData) {
                 return create(
                         service, Outcome.WAITS, "is down until its host returns, because its data is on that host.");
             }

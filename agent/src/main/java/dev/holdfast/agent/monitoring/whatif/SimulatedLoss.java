@@ -20,13 +20,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The hosts, networks and witnesses (reference hosts that the healer pings) whose loss {@link WhatIf} simulates.
- * The operator may identify a host by any of its aliases: agent name, Swarm host name, node id or address. This
- * class resolves the operator's input to all of them.
+ * The hosts, networks and witnesses (devices that a manager must reach before it forces a new cluster) whose loss
+ * {@link WhatIf} simulates. The operator may identify a host by any of its aliases: agent name, Swarm host name, node
+ * ID or address. This class resolves the operator's input to all of them.
  */
 final class SimulatedLoss {
 
-    /** All names, addresses and Swarm node ids of the lost hosts and witnesses, in lower case. */
+    /** All names, addresses and Swarm node IDs of the lost hosts and witnesses, in lower case. */
     private final Set<String> lostAliases = new HashSet<>();
 
     private final Set<IpPrefix> lostNetworks = new HashSet<>();
@@ -56,7 +56,7 @@ final class SimulatedLoss {
         addAliases(aliasesOfEachHost);
     }
 
-    /** Adds all aliases of the lost hosts, transitively: a shared id or address links an agent to its Swarm node. */
+    /** Adds all aliases of the lost hosts, transitively: a shared ID or address links an agent to its Swarm node. */
     private void addAliases(List<List<String>> aliasesOfEachHost) {
         int previousSize;
         do {
@@ -74,7 +74,7 @@ final class SimulatedLoss {
         lostAliases.add(lower(id));
     }
 
-    /** Returns whether the host or witness with this name, address or node id is lost. */
+    /** Returns whether the host or witness with this name, address or node ID is lost. */
     boolean isLost(String name) {
         return lostAliases.contains(lower(name));
     }
@@ -91,7 +91,7 @@ final class SimulatedLoss {
     }
 
     /**
-     * Converts this loss to the input of the healer's forecast. {@code masters} are the VRRP MASTERs after the loss.
+     * Converts this loss to the input of the recovery forecast. {@code masters} are the VRRP MASTERs after the loss.
      */
     HypotheticalLoss toLoss(ClusterReport cluster, Set<String> masters) {
         List<SwarmMembership.Node> nodes = cluster.presence()

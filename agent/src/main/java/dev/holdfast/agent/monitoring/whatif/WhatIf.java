@@ -18,13 +18,12 @@ import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
 /**
- * The result of {@code holdfast whatif --lose}: a forecast of how the loss of hosts or networks would affect the
- * virtual addresses, the Swarm's quorum, healing and the services. The component names are the JSON keys.
+ * The result of {@code holdfast whatif --lose}: a forecast of how the loss of hosts or networks would affect the VIPs,
+ * the Swarm's quorum, its recovery and the services. The component names are the JSON keys.
  *
- * @param lost what the operator has named: hosts and witnesses by name or address, networks by prefix or
- *     interface
+ * @param lost what the operator has named: hosts and witnesses by name or address, networks by prefix or interface
  * @param swarm the effect on the quorum; empty if the Swarm has no leader now
- * @param healing the healer's reaction; empty unless the quorum would be lost
+ * @param healing whether Holdfast would recover the quorum; empty unless the quorum would be lost
  * @param services the services that would lose tasks; absent if this host cannot list the services
  * @param notes the limits of the forecast, and problems to fix before a real loss
  */
@@ -69,14 +68,14 @@ public record WhatIf(
 
         Optional<List<ServiceForecast>> services = Optional.empty();
         if (swarm.isPresent() && placements.isPresent()) {
-            boolean healed = healing.filter(HealingForecast::heals).isPresent();
-            services = Optional.of(ServiceForecast.of(placements.get(), loss, !losesQuorum, healed));
+            boolean recovered = healing.filter(HealingForecast::heals).isPresent();
+            services = Optional.of(ServiceForecast.of(placements.get(), loss, !losesQuorum, recovered));
         }
         List<String> notes = List.copyOf(collectNotes(cluster, loss, managers, placements.isPresent()));
         return new WhatIf(lost, addresses, swarm, healing, services, notes);
     }
 
-    /** Returns the agents that would hold a virtual address after the loss. */
+    /** Returns the agents that would own a VIP after the loss. */
     private static Set<String> findMasters(ClusterReport cluster, List<AddressForecast> addresses) {
         return cluster.agents().stream()
                 .map(ClusterReport.Agent::name)
@@ -85,7 +84,7 @@ public record WhatIf(
                 .collect(Collectors.toSet());
     }
 
-    /** Counts the workers on a lost network as lost, because the leader would mark them as down. */
+    /** Counts the workers on a lost network as lost, because the leader would mark them Down. */
     private static void addDisconnectedWorkers(
             SimulatedLoss loss, List<Placements.Node> nodes, List<Manager> managers) {
         for (Placements.Node node : nodes) {

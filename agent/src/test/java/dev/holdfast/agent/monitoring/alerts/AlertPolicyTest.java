@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.alerts;
 
 import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.cannotReach;
-import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.cutOffFromPeers;
-import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.cutOffFromReceiver;
+import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.isolatedFromPeers;
+import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.isolatedFromReceiver;
 import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.poweredOff;
 import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.problem;
 import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.problemOn;
@@ -84,8 +84,8 @@ class AlertPolicyTest {
         cluster.run(25, unplugged("a"));
         cluster.run(200, unplugged("a"), nodeDownSeenByB, noLeaderSeenByA);
 
-        // Plugged in again, a reaches the receiver before its peers. It must not report them as down.
-        cluster.run(10, cutOffFromPeers("a"));
+        // When it is plugged in again, host a reaches the receiver before its peers. It must not report them as down.
+        cluster.run(10, isolatedFromPeers("a"));
         // Docker takes longer to reconnect than the agents do.
         cluster.run(60, nodeDownSeenByB, noLeaderSeenByA);
 
@@ -104,17 +104,18 @@ class AlertPolicyTest {
     void sendsOnlyResolutionAfterSwitchOutage() {
         cluster.run(70, unplugged("a", "b", "c"), NO_LEADER);
         // The switch is back. The receiver is reachable first, then the peers, and finally the Swarm has a leader.
-        cluster.run(10, cutOffFromPeers("a", "b", "c"));
+        cluster.run(10, isolatedFromPeers("a", "b", "c"));
         cluster.run(60, NO_LEADER);
 
         recoverAndAssertMessages(resolvedFrom("a"));
     }
 
     @Test
-    void reportsLossRepairAndResolutionOfQuorum() {
+    void reportsQuorumLossRecoveryAndResolution() {
         cluster.run(40, poweredOff("a", "b"), NO_LEADER);
         cluster.history("c").recordRecovery();
-        // The forced new cluster restarts Docker on c. Neither that nor the nodes that are down may cause a message.
+        // The forced new cluster restarts Docker on c. Neither that nor the nodes that are down may cause a
+        // notification.
         cluster.run(30, poweredOff("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
         cluster.run(300, poweredOff("a", "b"), nodeDown("a"), nodeDown("b"));
         // The hosts return one by one, and the old leader briefly still claims to lead.
@@ -128,7 +129,7 @@ class AlertPolicyTest {
     }
 
     @Test
-    void reportsRepairThatBeganBeforeTheFirstMessage() {
+    void reportsRecoveryThatBeganBeforeTheFirstNotification() {
         cluster.run(5, poweredOff("a", "b"), NO_LEADER);
         cluster.history("c").recordRecovery();
         cluster.run(90, poweredOff("a", "b"), problem(FindingCode.RECOVERY_IN_PROGRESS, "c"));
@@ -143,7 +144,7 @@ class AlertPolicyTest {
     @Test
     void reportsServiceWhoseDataIsOnLostHost() {
         cluster.run(30, poweredOff("a"));
-        // Swarm notices the loss. Of its three effects, only the outage of db deserves a second message.
+        // Swarm notices the loss. Of its three effects, only the outage of db deserves a second notification.
         cluster.run(300, poweredOff("a"), nodeDown("a"), missingTasks("db"), waitsForDataNode("db"));
 
         recoverAndAssertMessages(
@@ -174,7 +175,7 @@ class AlertPolicyTest {
     }
 
     @Test
-    void reportsServiceAddressWithoutContainer() {
+    void reportsServiceVipWithoutContainer() {
         cluster.run(ENOUGH_FOR_ANY_ALERT, problem(FindingCode.VIP_NOT_SERVED, "dns"));
 
         recoverAndAssertMessages(errorFrom("a", "vip-not-served"), resolvedFrom("a"));
@@ -226,7 +227,7 @@ class AlertPolicyTest {
     }
 
     @Test
-    void doesNotRepeatMessageAfterSenderRestarts() {
+    void doesNotRepeatNotificationAfterSenderRestarts() {
         cluster.run(ENOUGH_FOR_ERROR, NO_MASTER_ERROR);
         cluster.run(5, poweredOff("a"), NO_MASTER_ERROR);
         cluster.run(300, NO_MASTER_ERROR);
@@ -236,7 +237,7 @@ class AlertPolicyTest {
 
     @Test
     void sendsFromNextHostIfSenderCannotReachReceiver() {
-        cluster.run(120, cutOffFromReceiver("a"), NO_MASTER_ERROR);
+        cluster.run(120, isolatedFromReceiver("a"), NO_MASTER_ERROR);
 
         // Because its delivery has failed, a does not send the resolution either.
         recoverAndAssertMessages(errorFrom("b", "no-master"), resolvedFrom("b"));
@@ -245,16 +246,16 @@ class AlertPolicyTest {
     @Test
     void sendsCurrentStateOnRetry() {
         // The first error ends while no host can deliver, so it is never sent.
-        cluster.run(90, cutOffFromReceiver("a", "b", "c"), NO_MASTER_ERROR);
-        cluster.run(90, cutOffFromReceiver("a", "b", "c"), problem(FindingCode.DOCKER_DOWN, "c"));
-        cluster.run(300, cutOffFromReceiver("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
+        cluster.run(90, isolatedFromReceiver("a", "b", "c"), NO_MASTER_ERROR);
+        cluster.run(90, isolatedFromReceiver("a", "b", "c"), problem(FindingCode.DOCKER_DOWN, "c"));
+        cluster.run(300, isolatedFromReceiver("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
 
         recoverAndAssertMessages(errorFrom("c", "docker-down"), resolvedFrom("c"));
     }
 
     @Test
     void reportsUndeliveredRecoveryInTheResolution() {
-        Fault noReceiver = cutOffFromReceiver("a", "b", "c");
+        Fault noReceiver = isolatedFromReceiver("a", "b", "c");
         cluster.run(40, poweredOff("a", "b"), NO_LEADER, noReceiver);
         cluster.history("c").recordRecovery();
         cluster.run(60, poweredOff("a", "b"), noReceiver);
@@ -276,8 +277,9 @@ class AlertPolicyTest {
 
     @Test
     void reportsLossAgainAfterSenderWasSuspended() {
-        // The notice makes a remember "no problems" as its last message. After the suspend that is still its view, yet
-        // it must resolve b's alert. Otherwise the second loss would look as if it had been reported.
+        // The notice is the last notification that host a sends before it is suspended, and at that time it sees no
+        // problems. It still sees none afterward, yet it must resolve b's alert. Otherwise the second loss would look
+        // as if it had already been reported.
         cluster.history("a").recordNotice("changed");
         cluster.run(60);
         cluster.run(40, suspended("a"));
@@ -314,7 +316,7 @@ class AlertPolicyTest {
     }
 
     @Test
-    void reportsRefusedRepairEvenAsEffectOfHostLoss() {
+    void reportsBlockedRepairEvenAsEffectOfHostLoss() {
         cluster.run(ENOUGH_FOR_ERROR, poweredOff("c"));
         cluster.run(
                 ENOUGH_FOR_ANY_ALERT,
@@ -396,14 +398,14 @@ class AlertPolicyTest {
 
     @ParameterizedTest(name = "services stay down for {0} s")
     @ValueSource(ints = {150, 900})
-    void namesServicesThatRepairHasNotRestoredInOneMessage(int seconds) {
+    void namesServicesThatRecoveryHasNotRestoredInOneNotification(int seconds) {
         Fault db = problem(FindingCode.SERVICE_DEGRADED, "db", "a");
         Fault job = problem(FindingCode.SERVICE_DEGRADED, "job", "b");
         Fault dbWaits = problem(FindingCode.DATA_HOST_UNAVAILABLE, "db", "a");
         cluster.run(40, poweredOff("a", "b"), NO_LEADER);
         cluster.history("c").recordRecovery();
         cluster.run(30, poweredOff("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
-        // After the repair, three services lack tasks. Only web comes back.
+        // After the recovery, three services lack tasks. Only web comes back.
         cluster.run(10, poweredOff("a", "b"), db, job, missingTasks("web"));
         cluster.run(seconds, poweredOff("a", "b"), db, job, nodeDown("a"), nodeDown("b"), dbWaits);
         // The hosts return one by one, and db needs a moment to start.
@@ -469,7 +471,7 @@ class AlertPolicyTest {
 
     @Test
     void resolvesTheAlertsFromBothSidesOfAPartition() {
-        cluster.run(200, cutOffFromPeers("a"), problemOn("a", FindingCode.DOCKER_DOWN, "a"));
+        cluster.run(200, isolatedFromPeers("a"), problemOn("a", FindingCode.DOCKER_DOWN, "a"));
         List<AlertMessage> messages = cluster.recover();
 
         assertThat(messages)

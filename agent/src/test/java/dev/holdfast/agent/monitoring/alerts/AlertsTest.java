@@ -38,7 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the delivery of alert messages to a real local HTTP server and to real shell commands. */
+/** Tests the delivery of notifications to a real local HTTP server and to real shell commands. */
 @Timeout(120)
 class AlertsTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -142,8 +142,8 @@ class AlertsTest {
     }
 
     @Test
-    void passesMessageToCommandOnStdinAndInEnvironment(@TempDir Path folder) throws Exception {
-        Path out = folder.resolve("out");
+    void passesMessageToCommandOnStdinAndInEnvironment(@TempDir Path tempDir) throws Exception {
+        Path out = tempDir.resolve("out");
         // The text must not be run by the shell. On stdin it is indented, because mail(1) executes "~!" lines.
         assertThat(AlertSender.send(
                         shell("{ cat; echo \"$HOLDFAST_KIND $HOLDFAST_LEVEL $HOLDFAST_TEXT\"; } >" + out),
@@ -154,9 +154,9 @@ class AlertsTest {
     }
 
     @Test
-    void keepsFailureUntilTheSameReceiverAcceptsAMessage(@TempDir Path folder) throws InterruptedException {
+    void keepsFailureUntilTheSameReceiverAcceptsAMessage(@TempDir Path tempDir) throws InterruptedException {
         try (Scheduler scheduler = new Scheduler()) {
-            Alerts alerts = new Alerts(new HistoryRecorder(folder, () -> "a", () -> null, scheduler), scheduler);
+            Alerts alerts = new Alerts(new HistoryRecorder(tempDir, () -> "a", () -> null, scheduler), scheduler);
             alerts.apply(
                     new AlertsConfig(Optional.of(webhook(Format.JSON)), Optional.of(shell("echo hush >&2; exit 7"))));
             // The command always fails. The webhook fails for the first message only.
@@ -170,7 +170,7 @@ class AlertsTest {
     }
 
     @Test
-    void postsNothingToLoopbackForTheCluster() throws InterruptedException {
+    void rejectsLoopbackUrlFromClusterWideSetting() throws InterruptedException {
         Webhook shared = new Webhook(webhook(Format.JSON).url(), Format.JSON, /* shared= */ true);
 
         assertThat(AlertSender.send(shared, message("x"), TIMEOUT).orElseThrow())

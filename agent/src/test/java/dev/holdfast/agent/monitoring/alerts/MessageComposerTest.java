@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests the wording of alert messages on host "c". In the JSON fixtures, an agent without a status is unreachable. */
+/** Tests the wording of notifications on host "c". In the JSON fixtures, an agent without a status is unreachable. */
 class MessageComposerTest {
     private static final Timestamp NOW = new Timestamp(0, Instant.EPOCH);
 
@@ -38,10 +38,10 @@ class MessageComposerTest {
 
     static Stream<Arguments> plans() {
         String lost = "c cannot reach a and b.\nThe Swarm has no leader. Nothing moves.";
-        String switchOn = "\nAction: Check that a and b are up and reachable, and that Holdfast is running there.";
-        String manual = lost + policyIsManual("c") + switchOn + healNowOn("c");
+        String powerOn = "\nAction: Check that a and b are up and reachable, and that Holdfast is running there.";
+        String manual = lost + policyIsManual("c") + powerOn + healNowOn("c");
         return Stream.of(
-                Arguments.of("guarded", "wait", "hold", lost + switchOn),
+                Arguments.of("guarded", "wait", "hold", lost + powerOn),
                 Arguments.of("manual", "wait", "hold", manual),
                 Arguments.of("manual", "wait", "services-still-running", manual),
                 Arguments.of("manual", "would-force", "quorum-lost", manual),
@@ -51,7 +51,7 @@ class MessageComposerTest {
                         "refuse",
                         "data-at-risk",
                         lost + policyIsManual("c") + "\nc cannot recover the Swarm automatically. Reason: why."
-                                + switchOn
+                                + powerOn
                                 + healNowOn("c")
                                 + "\nAction: Bring the missing managers back if you can. Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, and you accept that a service may start without its data, force one with sudo holdfast heal now   # on c"),
                 Arguments.of(
@@ -60,25 +60,25 @@ class MessageComposerTest {
                         "planned-outage",
                         lost
                                 + " Holdfast will wait up to 20 s more for the other managers, and then force a new cluster."
-                                + switchOn
+                                + powerOn
                                 + "\nAction: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down and clients are getting errors, force one now with sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "observe",
                         "wait",
                         "hold",
-                        lost + " Holdfast will not recover it, because the policy is observe." + switchOn
+                        lost + " Holdfast will not recover it, because the policy is observe." + powerOn
                                 + "\nAction: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, enable automatic recovery with sudo holdfast set policy guarded, or force one just this once with sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "guarded",
                         "refuse",
                         "data-at-risk",
-                        lost + "\nc cannot recover the Swarm automatically. Reason: why." + switchOn
+                        lost + "\nc cannot recover the Swarm automatically. Reason: why." + powerOn
                                 + "\nAction: Bring the missing managers back if you can. Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, and you accept that a service may start without its data, force one with sudo holdfast heal now   # on c"));
     }
 
     @ParameterizedTest
     @MethodSource("plans")
-    void describesHealPlanForLostQuorum(String policy, String plan, String reason, String text) {
+    void describesRecoveryPlanForLostQuorum(String policy, String plan, String reason, String text) {
         AlertMessage message = compose("""
                 {"agents": [
                   {"address": "this host", "status": {"node": "c",

@@ -77,9 +77,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs the real healing rules, findings, reports, event logs and alert policies of cube01, cube02 and cube03 on a
+ * Runs the real self-healing rules, findings, reports, event logs and alert policies of cube01, cube02 and cube03 on a
  * virtual clock. Only the edges are scripted: VRRP, the peer channel, and Docker ({@link ScriptedSwarm}). At first
- * cube01 holds the address, and cube02 leads the Swarm.
+ * cube01 owns the VIP, and cube02 leads the Swarm.
  */
 public final class ScriptedCluster {
     private static final String RECEIVER = "alerts.url";
@@ -207,7 +207,7 @@ public final class ScriptedCluster {
         private AlertPolicy policy;
         private HostReport report;
         private ProblemTracker tracker;
-        private Optional<Host> holder = Optional.empty();
+        private Optional<Host> owner = Optional.empty();
         private VrrpState state;
         private Timestamp stateSince;
         private long generation;
@@ -252,7 +252,7 @@ public final class ScriptedCluster {
             agentRuns = true;
             heard.clear();
             tracker = new ProblemTracker();
-            holder = Optional.empty();
+            owner = Optional.empty();
             state = VrrpState.BACKUP;
             stateSince = now;
             List<ActionHistory.Entry> journal = world.history().entries();
@@ -272,7 +272,7 @@ public final class ScriptedCluster {
             agentRuns = false;
         }
 
-        /** Ends the agent without a goodbye, while Docker runs on. */
+        /** Kills the agent without a shutdown announcement, while Docker keeps running. */
         public void killAgent() {
             agentRuns = false;
         }
@@ -321,8 +321,8 @@ public final class ScriptedCluster {
             history.recordMaintenance(on);
         }
 
-        /** Applies the penalty of a host whose services another one serves better. */
-        public void giveWay() {
+        /** Applies the priority penalty that a host gets when another one is better able to serve the VIP. */
+        public void applyServicePenalty() {
             outdone = true;
         }
 
@@ -341,7 +341,10 @@ public final class ScriptedCluster {
             return history.events();
         }
 
-        /** Returns what a command gets, with the other hosts' reports passed through the real codec. */
+        /**
+         * Returns the report that {@code holdfast status} would get, with the other hosts' reports passed through the
+         * real codec.
+         */
         public ClusterReport status() {
             return collect(host -> {
                 try {
@@ -399,12 +402,12 @@ public final class ScriptedCluster {
         }
 
         private void elect() {
-            Optional<Host> previous = holder;
-            holder = hosts.stream()
+            Optional<Host> previous = owner;
+            owner = hosts.stream()
                     .filter(host -> reaches(host) && host.isFit())
                     .min(Comparator.comparing((Host host) -> host.outdone)
                             .thenComparing(host -> host.state != VrrpState.MASTER));
-            boolean master = holder.equals(Optional.of(this));
+            boolean master = owner.equals(Optional.of(this));
             VrrpState next = master ? VrrpState.MASTER : isFit() ? VrrpState.BACKUP : VrrpState.FAULT;
             if (next != state) {
                 if (master) {
@@ -413,7 +416,7 @@ public final class ScriptedCluster {
                     recordMove(
                             false,
                             linkDown ? TransitionReason.INTERFACE_DOWN : TransitionReason.HIGHER_PRIORITY,
-                            holder);
+                            owner);
                 }
                 state = next;
                 stateSince = now;
@@ -496,7 +499,7 @@ public final class ScriptedCluster {
                     .isPresent();
         }
 
-        /** Stops the agent as the restart of Docker does to a container, before it has learned the result. */
+        /** Stops the agent before it learns the result of restarting Docker, as happens to an agent in a container. */
         void stopWithDocker() {
             ActionHistory.Entry restart = world.history().running().orElseThrow();
             stopAgent();
@@ -510,7 +513,9 @@ public final class ScriptedCluster {
             }
         }
 
-        /** A changed result arrives at once, as after one of Docker's events. */
+        /**
+         * Runs a query if it is due. A changed result is delivered immediately, as it would be after a Docker event.
+         */
         @SuppressWarnings("unchecked")
         private <T> void poll(Query<T> query, Duration interval) {
             Optional<Object> answer = query instanceof Query.GetPeerReport(String agent)
@@ -545,7 +550,7 @@ public final class ScriptedCluster {
                             stateSince.wall(),
                             linkDown ? TransitionReason.INTERFACE_DOWN : TransitionReason.STARTED,
                             outdone ? 1 : spec.priority(),
-                            holder.map(host -> IpAddress.parse(host.node.address)),
+                            owner.map(host -> IpAddress.parse(host.node.address)),
                             100,
                             state == VrrpState.MASTER ? spec.addresses() : List.of(),
                             faults,

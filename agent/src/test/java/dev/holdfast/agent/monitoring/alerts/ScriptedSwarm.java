@@ -45,8 +45,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The Docker side of a {@link ScriptedCluster}: three managers and their services. It answers
- * the healer's queries and carries out its operations, with the delays that real engines show. Times are in seconds.
+ * The Docker side of a {@link ScriptedCluster}: three managers and their services. It answers the reconciler's queries
+ * and carries out its operations, with the delays that real Docker daemons show. Times are in seconds.
  */
 public final class ScriptedSwarm {
     private static final int REGISTER = 10;
@@ -68,7 +68,7 @@ public final class ScriptedSwarm {
     private final Map<Action, String> errors = new HashMap<>();
     private Optional<String> restartObstacle = Optional.empty();
 
-    /** A host's engine, and its entry in the Swarm. */
+    /** A host's Docker daemon, and its entry in the Swarm. */
     final class Node {
         final String name;
         final String address;
@@ -162,7 +162,7 @@ public final class ScriptedSwarm {
             return this;
         }
 
-        public Service tiedTo(String... hosts) {
+        public Service pinnedTo(String... hosts) {
             constraints = Stream.of(hosts).map(SwarmService::constraintFor).toList();
             return this;
         }
@@ -212,7 +212,8 @@ public final class ScriptedSwarm {
                     Optional.of(node.id()).filter(_ -> state != TaskState.PENDING),
                     slot,
                     desired,
-                    // A task that sits out its restart delay is reported so, even if no node would take it.
+                    // A task that is waiting out its restart delay is reported as waiting, even if no node could run
+                    // it.
                     desired == TaskState.READY ? TaskState.WAITING : state,
                     switch (state) {
                         case FAILED -> Optional.of(error);
@@ -315,7 +316,7 @@ public final class ScriptedSwarm {
         node.drainedByUser = on;
     }
 
-    /** Gives a host another address. The other nodes then no longer find its Docker. */
+    /** Changes a host's IP address, so that the other nodes can no longer reach its Docker daemon. */
     public void renumber(String host) {
         Node node = node("id-" + host);
         node.addressChange = Optional.of(new LocalFacts.AddressChange(
@@ -421,15 +422,15 @@ public final class ScriptedSwarm {
             }
             case Operation.Pin(var pins) ->
                 pins.forEach(
-                        pin -> service(pin.service()).tiedTo(pin.host()).withLabel(SwarmService.PIN_LABEL, pin.host()));
+                        pin -> service(pin.service()).pinnedTo(pin.host()).withLabel(SwarmService.PIN_LABEL, pin.host()));
             case Operation.Unpin(var pins) ->
-                pins.forEach(pin -> service(pin.service()).tiedTo().labels.remove(SwarmService.PIN_LABEL));
+                pins.forEach(pin -> service(pin.service()).pinnedTo().labels.remove(SwarmService.PIN_LABEL));
             case Operation.Snapshot _ -> {}
             default -> throw new AssertionError("unexpected on " + self.name + ": " + operation);
         }
     }
 
-    /** Returns what the engine says, or empty while its calls block because it has just lost its leader. */
+    /** Returns the state that Docker reports, or empty while its requests block because it has just lost its leader. */
     private Optional<SwarmState> stateOf(Node self) {
         if (!self.running) {
             return Optional.of(SwarmState.DOCKER_DOWN);

@@ -49,8 +49,8 @@ final class SimulatedCluster {
         POWERED_OFF,
         SUSPENDED,
         UNPLUGGED,
-        CUT_OFF_FROM_PEERS,
-        CUT_OFF_FROM_RECEIVER
+        ISOLATED_FROM_PEERS,
+        ISOLATED_FROM_RECEIVER
     }
 
     private record HostFault(HostState state, List<String> hosts) implements Fault {}
@@ -80,12 +80,12 @@ final class SimulatedCluster {
         return new HostFault(HostState.UNPLUGGED, List.of(hosts));
     }
 
-    static Fault cutOffFromPeers(String... hosts) {
-        return new HostFault(HostState.CUT_OFF_FROM_PEERS, List.of(hosts));
+    static Fault isolatedFromPeers(String... hosts) {
+        return new HostFault(HostState.ISOLATED_FROM_PEERS, List.of(hosts));
     }
 
-    static Fault cutOffFromReceiver(String... hosts) {
-        return new HostFault(HostState.CUT_OFF_FROM_RECEIVER, List.of(hosts));
+    static Fault isolatedFromReceiver(String... hosts) {
+        return new HostFault(HostState.ISOLATED_FROM_RECEIVER, List.of(hosts));
     }
 
     /** Requests fail in one direction only. */
@@ -162,7 +162,7 @@ final class SimulatedCluster {
         AlertPolicy policy = policies.computeIfAbsent(host, _ -> new AlertPolicy(RECEIVER, now));
         Optional<AlertPolicy.Draft> draft =
                 policy.evaluate(problems, history(host).alertHistory(RECEIVER), now);
-        boolean receiverUnreachable = isIn(host, HostState.UNPLUGGED, HostState.CUT_OFF_FROM_RECEIVER);
+        boolean receiverUnreachable = isIn(host, HostState.UNPLUGGED, HostState.ISOLATED_FROM_RECEIVER);
         if (receiverUnreachable && policy.needsProbe()) {
             policy.onFailure(now);
         } else if (receiverUnreachable
@@ -179,7 +179,7 @@ final class SimulatedCluster {
 
     private boolean isConnected(String host) {
         return !isIn(
-                host, HostState.POWERED_OFF, HostState.SUSPENDED, HostState.UNPLUGGED, HostState.CUT_OFF_FROM_PEERS);
+                host, HostState.POWERED_OFF, HostState.SUSPENDED, HostState.UNPLUGGED, HostState.ISOLATED_FROM_PEERS);
     }
 
     private boolean isIn(String host, HostState... anyOf) {

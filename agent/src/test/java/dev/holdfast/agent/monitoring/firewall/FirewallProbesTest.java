@@ -35,8 +35,8 @@ class FirewallProbesTest {
     private int nextToken;
 
     @BeforeEach
-    void createProbes(@TempDir Path folder) throws Exception {
-        HoldfastConfig config = ConfigLoader.load(Files.writeString(folder.resolve("holdfast.conf"), """
+    void createProbes(@TempDir Path tempDir) throws Exception {
+        HoldfastConfig config = ConfigLoader.load(Files.writeString(tempDir.resolve("holdfast.conf"), """
                 holdfast.vrrp.instances.VI_1 {
                   interface = eth0, virtual-router-id = 51, addresses = ["203.0.113.70/24"], unicast.peers = ["203.0.113.2"]
                 }"""))

@@ -183,43 +183,43 @@ class EventLogTest {
     }
 
     @Test
-    void savesEntriesOfFailedWriteNextTime(@TempDir Path folder) throws IOException {
-        EventLogFile file = new EventLogFile(folder);
+    void savesEntriesOfFailedWriteNextTime(@TempDir Path tempDir) throws IOException {
+        EventLogFile file = new EventLogFile(tempDir);
         EventLog a = newLog("a");
         a.write("a", List.of(oneOff("one")));
         // A directory in place of the file makes the first save fail.
-        Path obstacle = Files.createDirectory(folder.resolve(EventLogFile.NAME));
+        Path obstacle = Files.createDirectory(tempDir.resolve(EventLogFile.NAME));
         file.save(a.timeline().entries());
 
         Files.delete(obstacle);
         file.save(a.timeline().entries());
 
-        assertThat(new EventLogFile(folder).load())
+        assertThat(new EventLogFile(tempDir).load())
                 .hasSize(1)
                 .isEqualTo(a.timeline().entries());
     }
 
     @Test
-    void skipsInvalidAndPartlyWrittenLines(@TempDir Path folder) throws IOException {
-        EventLogFile file = new EventLogFile(folder);
+    void skipsInvalidAndPartlyWrittenLines(@TempDir Path tempDir) throws IOException {
+        EventLogFile file = new EventLogFile(tempDir);
         EventLog a = newLog("a");
         a.write("a", List.of(oneOff("one")));
         file.save(a.timeline().entries());
 
-        Files.writeString(folder.resolve(EventLogFile.NAME), "null\n{}\n{\"host\":\"a", StandardOpenOption.APPEND);
+        Files.writeString(tempDir.resolve(EventLogFile.NAME), "null\n{}\n{\"host\":\"a", StandardOpenOption.APPEND);
         a.write("a", List.of(oneOff("two")));
         file.save(a.timeline().entries());
 
-        assertThat(new EventLogFile(folder).load())
+        assertThat(new EventLogFile(tempDir).load())
                 .hasSize(2)
                 .isEqualTo(a.timeline().entries());
     }
 
     @Test
-    void compactsFileAtTwiceTheSizeOfTheLog(@TempDir Path folder) throws IOException {
+    void compactsFileAtTwiceTheSizeOfTheLog(@TempDir Path tempDir) throws IOException {
         int maxLines = 2 * EventLog.MAX_ENTRIES;
         List<LocalEvent> batch = Collections.nCopies(EventLog.MAX_ENTRIES_PER_HOST, oneOff("flap"));
-        EventLogFile file = new EventLogFile(folder);
+        EventLogFile file = new EventLogFile(tempDir);
         EventLog a = newLog("a");
 
         for (int written = 0; written <= maxLines + batch.size(); written += batch.size()) {
@@ -227,14 +227,16 @@ class EventLogTest {
             file.save(a.timeline().entries());
         }
 
-        assertThat(Files.readAllLines(folder.resolve(EventLogFile.NAME))).hasSizeLessThanOrEqualTo(maxLines);
+        assertThat(Files.readAllLines(tempDir.resolve(EventLogFile.NAME))).hasSizeLessThanOrEqualTo(maxLines);
     }
 
     private static String texts(Timeline timeline) {
         return timeline.events().stream().map(Event::text).collect(Collectors.joining("; "));
     }
 
-    /** Once a new token has shut the forger out, the history must go on. */
+    /**
+     * After a token rotation has locked out an attacker, forged entries from the far future must not block the history.
+     */
     @ParameterizedTest
     @ValueSource(longs = {4_000_000_000_000L, 1L << 52, Long.MAX_VALUE - EventLog.MAX_ENTRIES})
     void recordsAndReplicatesAfterReceiptsFromTheFarFuture(long time) {

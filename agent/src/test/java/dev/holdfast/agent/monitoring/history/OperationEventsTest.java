@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests which events host "a" records for the operations in its heal journal. */
+/** Tests which events host "a" records for the operations in its self-healing journal. */
 class OperationEventsTest {
 
     private World world = WorldFixtures.inState(SwarmState.HAS_LEADER);

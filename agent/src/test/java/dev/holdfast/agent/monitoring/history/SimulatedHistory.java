@@ -43,7 +43,7 @@ public final class SimulatedHistory {
                 Duration.ZERO));
     }
 
-    /** Records that this host has taken over the virtual address after an outage of 3.6 s. */
+    /** Records that this host has taken over the VIP after an outage of 3.6 s. */
     public void recordFailover() {
         write(new LocalEvent(
                 LocalEvent.Phase.ONE_OFF,
@@ -63,7 +63,7 @@ public final class SimulatedHistory {
         log.write(self, operations.collectNew(self, world, log.timeline()));
     }
 
-    /** Begins a new run with the saved entries, and returns the problems with which it goes on. */
+    /** Starts a new run with the saved entries, and returns the problems that it resumes. */
     public List<Finding> recordStart(boolean justBooted) {
         List<LogEntry> saved = log.timeline().entries();
         log = new EventLog(self + runs++, clock);

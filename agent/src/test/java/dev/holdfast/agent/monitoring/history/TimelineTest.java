@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests how the log entries of the hosts a, b and c are merged into one history.
  *
- * <p>{@code start("error", "a", "b")} logs the start of the problem "error" first on a, then on b. All starts
- * and ends are ten seconds apart, which gives the expected durations. In the tests of address moves, b takes
- * 10.0.0.70 at 0.1 s on the test's clock, 3.5 s after the last advert from a.
+ * <p>{@code start("error", "a", "b")} logs the start of the problem "error" first on a, then on b. All starts and ends
+ * are ten seconds apart, which gives the expected durations. In the tests of VIP moves, b takes 10.0.0.70 at 0.1 s on
+ * the test's clock, 3.5 s after the last advertisement from a.
  */
 class TimelineTest {
     private static final long ENTRY_SPACING_MILLIS = 10_000;
@@ -71,7 +71,7 @@ class TimelineTest {
     }
 
     @Test
-    void showsBothViewsOfAnEvenSplit() {
+    void showsBothViewsOfAnEvenPartition() {
         append("a", loss("b", LocalEvent.Phase.START_IN_MINORITY));
         append("b", loss("a", LocalEvent.Phase.START_IN_MINORITY));
 
@@ -79,7 +79,7 @@ class TimelineTest {
     }
 
     @Test
-    void showsTakeOverByAHostThatWasCutOffWithoutAFigure() {
+    void showsTakeoverByAnIsolatedHostWithoutADuration() {
         append("a", loss("b", LocalEvent.Phase.START));
         takeOnB(TransitionReason.MASTER_DOWN);
 

@@ -47,7 +47,7 @@ class ProblemTrackerTest {
     }
 
     @Test
-    void showsABlipBetweenTwoPollsWithoutCountingIt() {
+    void showsAGlitchBetweenTwoPollsWithoutTrackingIt() {
         for (int i = 0; i < 20; i++) {
             Problems viewed = tracker.update(reportWith(CRASH), now.plus(Duration.ofSeconds(1)));
             assertThat(viewed.report().has(CRASH.code())).isTrue();
@@ -118,7 +118,7 @@ class ProblemTrackerTest {
     }
 
     @Test
-    void keepsDockerDownWhileARepairHidesIt() {
+    void keepsDockerDownWhileARecoveryHidesIt() {
         Finding dockerDown = finding(FindingCode.DOCKER_DOWN, "a");
         run(180, dockerDown);
         Problems problems = run(120, finding(FindingCode.RECOVERY_IN_PROGRESS, "a"));
@@ -136,7 +136,7 @@ class ProblemTrackerTest {
 
     @ParameterizedTest
     @CsvSource({"SERVICE_UNREACHABLE, web", "SERVICE_DEGRADED, web", "OVERLAY_BROKEN, b", "OVERLAY_PACKETS_LOST, b"})
-    void tellsAnOutageDespiteAnOpenProblem(FindingCode code, String subject) {
+    void reportsAnOutageDespiteAnOpenProblem(FindingCode code, String subject) {
         Finding outage = new Finding(FindingCode.SERVICE_UNREACHABLE, "web", "web is out", List.of()).withOutage(true);
         run(60, finding(code, subject));
         log.clear();
@@ -147,7 +147,7 @@ class ProblemTrackerTest {
     }
 
     @Test
-    void givesMetricsOnlyCausesThatFire() {
+    void exportsOnlyFiringRootCausesAsMetrics() {
         Finding cause = finding(FindingCode.NODE_DOWN, "b");
         Finding effect = CRASH.failingOn(List.of("b"));
 
@@ -182,7 +182,7 @@ class ProblemTrackerTest {
     }
 
     @Test
-    void trustsTheEndOfARelapseOnlyAfterFiveMinutes() {
+    void keepsARelapsedProblemForFiveMinutesAfterItEnds() {
         run(60, CRASH);
         assertThat(run(65).all()).isEmpty();
         run(60, CRASH);

@@ -39,7 +39,7 @@ class ClusterFindingsTest {
 
     private static final String NO_FINDINGS = "";
 
-    /** Returns an agent with one VRRP instance, which has router id 51 and has been in its state for a minute. */
+    /** Returns an agent with one VRRP instance, which has router ID 51 and has been in its state for a minute. */
     private static ObjectNode host(String name, VrrpState state, int priority) {
         ObjectNode agent = JSON.createObjectNode().put("address", name);
         agent.putObject("status").put("node", name);
@@ -108,7 +108,7 @@ class ClusterFindingsTest {
                         cluster(master("a", 100), withRouterId(52, master("b", 90))),
                         "two-masters"),
                 argumentSet(
-                        "two masters during a take-over",
+                        "two masters during a failover",
                         cluster(master("a", 100), justTransitioned(master("b", 90))),
                         NO_FINDINGS),
                 argumentSet("no master", cluster(backup("a", 100), faulty("b", 90)), "no-master"),
@@ -134,7 +134,7 @@ class ClusterFindingsTest {
     }
 
     @Test
-    void doesNotTakeThePenaltyForSilentPortsForAConfiguredWeight() {
+    void doesNotMistakeTheServicePenaltyForAConfiguredWeight() {
         ObjectNode cluster = cluster(backup("a", 100), master("b", 90));
         cluster.withObject("/agents/1/status/instances/0").put("preempt", false);
         cluster.withObject("/agents/0/status/instances/0")
@@ -162,7 +162,7 @@ class ClusterFindingsTest {
             # Priority 255 ignores weights.
             255, -200, true, weight-too-small
             """)
-    void reportsTrackerWeightThatCannotMoveTheAddress(int priority, int weight, boolean preempt, String expected)
+    void reportsTrackerWeightThatCannotCauseAFailover(int priority, int weight, boolean preempt, String expected)
             throws Exception {
         ObjectNode cluster = cluster(master("a", priority), backup("b", 90));
         for (JsonNode agent : cluster.path("agents")) {
@@ -246,7 +246,7 @@ class ClusterFindingsTest {
     }
 
     @Test
-    void listsHolderAndSuccessorOfEachAddress() throws Exception {
+    void listsOwnerAndSuccessorOfEachVip() throws Exception {
         ClusterReport cluster = Reports.cluster(cluster(backup("a", 80), master("b", 100), backup("c", 90)), NOW);
 
         assertThat(JsonCodec.toTree(cluster.addresses()))
@@ -322,7 +322,7 @@ class ClusterFindingsTest {
     }
 
     @Test
-    void attributesMissingLeaderToTheHostThatIsCutOff() throws Exception {
+    void attributesMissingLeaderToTheIsolatedHost() throws Exception {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"leader\": \"a\"}", """
                 {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "title": "the Swarm has no leader"}]}}""");
@@ -447,7 +447,7 @@ class ClusterFindingsTest {
     }
 
     @Test
-    void reportsSplitSwarmOnceWithoutCallingRespondingHostsDown() {
+    void reportsSplitBrainOnceWithoutCallingRespondingHostsDown() {
         // The hosts "1" and "2" each lead the Swarm, and report the other's node ("cube2", "cube1") as down.
         String host = """
                 {"node": "%1$s", "addresses": ["10.0.0.%1$s"], "problems": [{"code": "node-down", "subject": "cube%2$s", "title": "The leader does not hear Docker on cube%2$s"}],
@@ -493,7 +493,7 @@ class ClusterFindingsTest {
     }
 
     @Test
-    void reportsServiceAddressOutageCausedByMaintenance() throws Exception {
+    void reportsServiceVipOutageCausedByMaintenance() throws Exception {
         ObjectNode cluster = cluster(master("a", 100), faulty("b", 90));
         cluster.withObject("/agents/1/status").put("maintenance", true);
         assertThat(Reports.cluster(cluster, NOW).problems()).isEmpty();

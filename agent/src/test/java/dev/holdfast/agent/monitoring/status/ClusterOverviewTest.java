@@ -28,7 +28,7 @@ class ClusterOverviewTest {
     @Test
     void followsARecoveryFromTheSafetyChecksToTheDrainedNodes() {
         cluster.swarm().deploy("db", "cube02").withData();
-        cluster.swarm().deploy("files", "cube03").withData().tiedTo("cube03");
+        cluster.swarm().deploy("files", "cube03").withData().pinnedTo("cube03");
         cluster.swarm().deploy("web", "cube01");
         start(60);
         assertThat(verboseStatus()).contains("""

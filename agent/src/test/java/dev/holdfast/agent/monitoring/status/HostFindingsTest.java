@@ -137,7 +137,7 @@ class HostFindingsTest {
                         + " virtual router ID instead");
     }
 
-    /** Returns a MASTER that rejects the advertisements of a host that answers for its VIP too. */
+    /** Returns a MASTER that rejects the advertisements of another host, which is using the same VIP. */
     private static InstanceStatus masterThatRejects(RejectReason reason) {
         var spec = Fixtures.spec("VI_1", 51, 100);
         return new InstanceStatus(
@@ -170,10 +170,10 @@ class HostFindingsTest {
     }
 
     /** Returns the findings of host "a" when nothing but the Swarm can be wrong. */
-    private static List<Finding> findings(Optional<HealerStatus> healer) {
+    private static List<Finding> findings(Optional<HealerStatus> healing) {
         var configuration =
                 new AgentStatus.Configuration("h.conf", /* warnings= */ List.of(), /* reloadError= */ Optional.empty());
-        return HostFindings.of(status(configuration, /* failingHooks= */ List.of(), /* httpOpen= */ true, healer));
+        return HostFindings.of(status(configuration, /* failingHooks= */ List.of(), /* httpOpen= */ true, healing));
     }
 
     private static AgentStatus status(
@@ -218,7 +218,7 @@ class HostFindingsTest {
     }
 
     @Test
-    void maintenanceDoesNotExcuseAWrongConfiguration() {
+    void reportsInvalidConfigurationDuringMaintenance() {
         Finding wrongFile = new Finding(FindingCode.CONFIGURATION_REJECTED, "file", "It is wrong", List.of());
         Finding dockerDown = new Finding(FindingCode.DOCKER_DOWN, "a", "Docker is down", List.of());
         PlannedWork maintenance = new PlannedWork(/* inMaintenance= */ true, List.of(), Set.of());

@@ -26,7 +26,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Builds the healer's {@link World} (its snapshot of Docker and the Swarm) by feeding it simulated poll results. */
+/**
+ * Builds the reconciler's {@link World} (its snapshot of Docker and the Swarm) by feeding it simulated poll results.
+ */
 public final class WorldFixtures {
     private static final String LOCAL_NODE_ID = "n1";
 

@@ -27,12 +27,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the forecasts for a cluster of three managers: "a" (priority 100) is the VRRP MASTER and the Swarm's
- * leader, "b" (90) and "c" (80) are BACKUPs. The virtual address is on eth0 (10.0.0.0/24). The Swarm and its
- * witness (the gateway 10.0.1.254, which a host must reach in order to heal) are on eth1 (10.0.1.0/24).
+ * Tests the forecasts for a cluster of three managers: "a" (priority 100) is the VRRP MASTER and the Swarm's leader,
+ * "b" (90) and "c" (80) are BACKUPs. The VIP is on eth0 (10.0.0.0/24). The Swarm and its witness (the gateway
+ * 10.0.1.254, which a host must reach before it forces a new cluster) are on eth1 (10.0.1.0/24).
  *
- * <p>All three Swarm nodes have the host name "pi" and 1,000 bytes of memory. Only "a" has the label
- * {@code Disk=ssd}. The first service, "web", has a task on "a" and one on "c".
+ * <p>All three Swarm nodes have the host name "pi" and 1,000 bytes of memory. Only "a" has the label {@code Disk=ssd}.
+ * The first service, "web", has a task on "a" and one on "c".
  */
 class WhatIfTest {
 
@@ -131,7 +131,7 @@ class WhatIfTest {
             eth1           | stays on a              | false | witness-unreachable
             10.0.0.0/24    | its network is down     | true  | ''
             """)
-    void predictsAddressQuorumAndHealing(String lost, String addressOutcome, boolean keepsQuorum, String healReason) {
+    void predictsVipQuorumAndRecovery(String lost, String addressOutcome, boolean keepsQuorum, String healReason) {
         JsonNode forecast = lose(lost);
 
         assertThat(forecast.at("/addresses/0/text").asText()).contains(addressOutcome);
@@ -140,7 +140,7 @@ class WhatIfTest {
     }
 
     @Test
-    void movesAddressToHostWithFailedSwarmTrackerOnceQuorumIsLost() {
+    void failsOverToHostWithFailedSwarmTrackerOnceQuorumIsLost() {
         // Only its Swarm tracker keeps c in FAULT.
         ObjectNode instance = cluster.withObject("/agents/2/status/instances/0").put("state", "FAULT");
         instance.putArray("faults").add("swarm health");
@@ -154,7 +154,7 @@ class WhatIfTest {
         assertThat(lose("a b").at("/addresses/0/text").asText()).contains("fails over to c once Docker reports");
         assertThat(lose("a").at("/addresses/0/text").asText()).contains("fails over to b");
 
-        // With a second fault, c stays in FAULT, so no host is left to heal.
+        // With a second fault, c stays in FAULT, so no host is left to recover the Swarm.
         instance.withArrayProperty("faults").add("script haproxy");
         assertThat(lose("a b").at("/healing/reason").asText()).isEqualTo("not-master");
     }
@@ -177,7 +177,7 @@ class WhatIfTest {
     }
 
     @Test
-    void leavesAddressWithoutHolderWhenTrackedInterfaceIsLost() {
+    void leavesVipWithoutOwnerWhenTrackedInterfaceIsLost() {
         onAllHosts(
                 "/instances/0",
                 instance -> instance.putArray("trackers")
@@ -202,7 +202,7 @@ class WhatIfTest {
     }
 
     @Test
-    void warnsThatForecastMayBeWrongWhileAdvertsAreRefused() {
+    void warnsThatForecastMayBeWrongWhileAdvertsAreRejected() {
         assertThat(text(lose("a"))).doesNotContain("may be wrong");
         cluster.withArray("/agents/0/status/problems").addObject().put("code", "advertisements-rejected");
 
@@ -240,7 +240,7 @@ class WhatIfTest {
     }
 
     @Test
-    void keepsStatefulServiceWithItsHostOnlyAfterHeal() {
+    void pinsStatefulServiceToItsHostOnlyAfterRecovery() {
         addServiceOnA(spec("db", 1, /* localData= */ true, /* oneShot= */ false));
         assertThat(text(lose("a b"))).contains("db is down until its host returns");
         assertThat(text(lose("a"))).contains("another node without its data");
@@ -248,7 +248,7 @@ class WhatIfTest {
     }
 
     @Test
-    void asksHealingHostForForecastWhenRunOnWorker() {
+    void asksRecoveringManagerForForecastWhenRunOnWorker() {
         assertThat(text(forecast(List.of("a", "b"), Optional.empty())))
                 .contains("c forces a new cluster 30 s after", "run this command on a manager");
         assertThat(requestedLosses)
@@ -265,11 +265,11 @@ class WhatIfTest {
                 lost,
                 Reports.cluster(cluster, Instant.EPOCH),
                 placements,
-                (_, request) -> fakeHealerForecast(((PeerRequest.WhatIf) request).loss())));
+                (_, request) -> fakeRecoveryForecast(((PeerRequest.WhatIf) request).loss())));
     }
 
-    /** Stands in for the healer's forecast, which is tested in swarm-core. */
-    private PeerReply fakeHealerForecast(HypotheticalLoss loss) {
+    /** Stands in for the recovery forecast, which is tested in swarm-core. */
+    private PeerReply fakeRecoveryForecast(HypotheticalLoss loss) {
         requestedLosses.add(loss);
         if (loss.witnesses().isEmpty() && loss.cutOff().isEmpty()) {
             return reply(PeerReply.Forecast.Verdict.FORCE, Reason.QUORUM_LOST);

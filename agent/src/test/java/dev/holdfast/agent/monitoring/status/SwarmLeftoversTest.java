@@ -47,11 +47,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the findings for a Swarm with leftovers, such as retired nodes and broken services. The agent runs on h1, and
- * the managers h1, h2 and h3 (the nodes n1, n2 and n3) are the members of the Holdfast cluster. Each root cause is
- * written as its severity and key, followed by the keys of its effects.
+ * Tests the findings for a Swarm with leftovers, such as stale nodes and broken services. The agent runs on h1, and the
+ * managers h1, h2 and h3 (the nodes n1, n2 and n3) are the members of the Holdfast cluster. Each root cause is written
+ * as its severity and key, followed by the keys of its effects.
  */
-class UntidySwarmTest {
+class SwarmLeftoversTest {
     private static final String ONE_MANAGER_LOST = "error node-down/h3 no-fault-tolerance/swarm";
 
     private final Map<String, SwarmNode> nodes = new LinkedHashMap<>();
@@ -90,7 +90,7 @@ class UntidySwarmTest {
     }
 
     @Test
-    void nodeThatAServiceIsPinnedToIsNoLeftover() {
+    void nodeThatAServiceIsPinnedToIsNotStale() {
         worker("w1", NodeState.DOWN, Availability.ACTIVE);
         deploy("db", 1, false, false, "node.hostname==w1");
         task("db", "", RUNNING, PENDING);
@@ -100,7 +100,7 @@ class UntidySwarmTest {
     }
 
     @Test
-    void memberIsNeverALeftover() {
+    void memberIsNeverStale() {
         put("n3", "h3", NodeState.DOWN, Availability.DRAIN, true, Map.of());
 
         assertThat(causes()).containsExactly(ONE_MANAGER_LOST);
@@ -226,7 +226,7 @@ class UntidySwarmTest {
     }
 
     @Test
-    void rebootExcusesOnlyWhatItCanCause() {
+    void rebootSuppressesOnlyFindingsThatItCanCause() {
         worker("old", NodeState.DOWN, Availability.ACTIVE);
         worker("idle", NodeState.READY, Availability.DRAIN);
         deploy("bad-image", 1, false, false);
@@ -241,7 +241,7 @@ class UntidySwarmTest {
     }
 
     @Test
-    void rebootExcusesACrashLoopOnlyIfItTakesAServiceDown() {
+    void rebootSuppressesACrashLoopOnlyIfItTakesAServiceDown() {
         deploy("crashing", 1, false, false);
         run(60);
         rebooting.add("h3");
@@ -297,7 +297,7 @@ class UntidySwarmTest {
     }
 
     @Test
-    void serverThatIsNeverRestartedIsNoJob() {
+    void serverThatIsNeverRestartedIsNotTreatedAsAJob() {
         deploy("db", 1, true, true);
         task("db", "n1", RUNNING, RUNNING);
         run(5);
@@ -311,7 +311,7 @@ class UntidySwarmTest {
     /** The user has drained a node that Holdfast had paused, so it must stay unavailable until its old tasks stop. */
     @ParameterizedTest
     @ValueSource(strings = {"holdfast.paused", "holdfast.drained"})
-    void neverAdvisesToActivateANodeThatHoldfastHolds(String label) {
+    void neverSuggestsActivatingANodeThatHoldfastHasPausedOrDrained(String label) {
         deploy("db", 1, true, false);
         task("db", "n3", RUNNING, RUNNING);
         run(5);
@@ -375,7 +375,7 @@ class UntidySwarmTest {
                 name, name, mode, Map.of(), List.of(), 1, /* updating= */ false, localData, oneShot, template));
     }
 
-    /** Adds the newest task of a service. An empty node id stands for a task that has not been scheduled. */
+    /** Adds the newest task of a service. An empty node ID stands for a task that has not been scheduled. */
     private void task(String service, String nodeId, TaskState desired, TaskState state) {
         tasks.add(new SwarmTask(
                 service + tasks.size(),

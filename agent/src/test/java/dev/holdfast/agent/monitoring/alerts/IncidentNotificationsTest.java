@@ -14,8 +14,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the notifications and the history of a cluster that has leftovers, or whose incidents do not end cleanly. */
-class UntidyClusterTest {
+/**
+ * Tests the notifications and the history of a cluster that has long-standing problems, or whose incidents do not end
+ * cleanly.
+ */
+class IncidentNotificationsTest {
     private final ScriptedCluster cluster = new ScriptedCluster();
     private final Host cube01 = cluster.hosts().get(0);
     private final Host cube02 = cluster.hosts().get(1);
@@ -30,7 +33,7 @@ class UntidyClusterTest {
     }
 
     @Test
-    void resolvesAnIncidentDespiteAForgottenService() {
+    void resolvesAnIncidentDespiteAPermanentlyFailingService() {
         cluster.swarm().deploy("old", "cube02").setCrashing(true);
         cluster.run(300);
         cube03.setPlugged(false);
@@ -81,7 +84,7 @@ class UntidyClusterTest {
                         "db is not permanently pinned to the host with its data",
                         "queue is not permanently pinned to the host with its data");
 
-        database.tiedTo("cube01");
+        database.pinnedTo("cube01");
         cluster.run(120);
         assertThat(lastMessage().resolved()).containsExactly("service-not-pinned/db");
         assertThat(lastMessage().problems()).containsExactly("service-not-pinned/queue");
@@ -118,7 +121,7 @@ class UntidyClusterTest {
 
     @Test
     void toleratesAClientThatCrashesWhileTheHostOfItsDatabaseReboots() {
-        cluster.swarm().deploy("db", "cube03").withData().tiedTo("cube03");
+        cluster.swarm().deploy("db", "cube03").withData().pinnedTo("cube03");
         ScriptedSwarm.Service client = cluster.swarm().deploy("app", "cube01");
         cluster.run(30);
         cube03.shutDown();
@@ -162,7 +165,7 @@ class UntidyClusterTest {
     }
 
     @Test
-    void blamesNoCompletedRecoveryForALaterFailureOfDocker() {
+    void doesNotAttributeALaterDockerFailureToACompletedRecovery() {
         loseQuorum();
         cluster.run(300);
         cube03.setDocker(false);
@@ -272,8 +275,8 @@ class UntidyClusterTest {
     }
 
     @Test
-    void blamesNoRecoveryForAPowerFailureOfAllHosts() {
-        cluster.swarm().deploy("db", "cube01").withData().tiedTo("cube01");
+    void doesNotAttributeAPowerFailureOfAllHostsToARecovery() {
+        cluster.swarm().deploy("db", "cube01").withData().pinnedTo("cube01");
         cluster.run(30);
         cluster.hosts().forEach(Host::losePower);
         cluster.run(180);
@@ -316,7 +319,7 @@ class UntidyClusterTest {
     }
 
     @Test
-    void statesNoDurationForAnOutageWhoseEndNoAgentWatched() {
+    void statesNoDurationForAnOutageWhoseEndNoAgentObserved() {
         cube03.losePower();
         cluster.run(45);
         cube03.boot();
