@@ -1,11 +1,11 @@
 package dev.holdfast.config;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 
 /**
  * The kinds of tracker (health check) that can affect a VRRP instance. {@link TrackConfig} describes each kind.
  */
-public enum TrackerKind implements LabelledEnum {
+public enum TrackerKind implements LabeledEnum {
     SCRIPT("scripts"),
     INTERFACE("interfaces"),
     CHECK("checks"),

@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -95,7 +95,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
      * @throws IllegalArgumentException with a message that lists the accepted names
      */
     public static HealMode parsePolicy(String value) {
-        return LabelledEnum.parse(HealMode.class, value)
+        return LabeledEnum.parse(HealMode.class, value)
                 .orElseThrow(() -> new IllegalArgumentException("the policy must be guarded, manual or observe"));
     }
 

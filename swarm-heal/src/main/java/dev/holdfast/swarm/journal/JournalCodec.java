@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -153,14 +153,14 @@ final class JournalCodec {
 
     private static Optional<ActionHistory.Entry> decodeEntry(ObjectNode line, Timestamp now, Instant newest) {
         Optional<Action> action =
-                LabelledEnum.parse(Action.class, line.path("action").asText());
+                LabeledEnum.parse(Action.class, line.path("action").asText());
         if (action.isEmpty() || !line.path("call").isObject()) {
             return Optional.empty();
         }
         Reason reason =
-                LabelledEnum.parse(Reason.class, line.path("reason").asText()).orElse(Reason.UNKNOWN);
+                LabeledEnum.parse(Reason.class, line.path("reason").asText()).orElse(Reason.UNKNOWN);
         Optional<Result> result =
-                LabelledEnum.parse(Result.class, line.path("result").asText());
+                LabeledEnum.parse(Result.class, line.path("result").asText());
         String at = line.path("at").asText();
         try {
             Operation operation =

@@ -82,7 +82,7 @@ final class Executor {
             watchdog = startWatchdogIfNeeded(admitted);
         } catch (IOException | RuntimeException e) {
             ActionHistory.Entry entry = newEntry(environment.random().nextLong(), admitted);
-            return journal.end(entry, Result.CANCELLED, watchdogUnavailable(e).labelledExplanation());
+            return journal.end(entry, Result.CANCELLED, watchdogUnavailable(e).labeledExplanation());
         }
         try (watchdog) {
             long id = environment.random().nextLong();
@@ -90,7 +90,7 @@ final class Executor {
             // There is no running entry if the journal could not be written.
             ActionHistory.Entry entry = world.get().history().running().orElseGet(() -> newEntry(id, admitted));
             if (!(plan instanceof Plan.Act confirmed)) {
-                return journal.end(entry, Result.CANCELLED, plan.labelledExplanation());
+                return journal.end(entry, Result.CANCELLED, plan.labeledExplanation());
             }
             if (isAgentStopping()) {
                 return journal.end(entry, Result.CANCELLED, "the agent is stopping");

@@ -105,7 +105,7 @@ public final class HealRequests {
         if (outcome.entry().isEmpty()) {
             journal.note(
                     "order",
-                    "the requested recovery was not started: " + outcome.plan().labelledExplanation());
+                    "the requested recovery was not started: " + outcome.plan().labeledExplanation());
         }
         return outcome;
     }

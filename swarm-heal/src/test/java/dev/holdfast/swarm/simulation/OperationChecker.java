@@ -2,7 +2,7 @@ package dev.holdfast.swarm.simulation;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.core.plan.Action;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -253,7 +253,7 @@ final class OperationChecker {
     }
 
     private void recordAndCheckRateLimit(RecordedCall call, String description) {
-        Action action = LabelledEnum.parse(Action.class, call.change().action).orElseThrow();
+        Action action = LabeledEnum.parse(Action.class, call.change().action).orElseThrow();
         actionCounts.merge(action, 1, Integer::sum);
         calls.add(call);
         List<RecordedCall> callsInLastHour = calls.stream()

@@ -260,7 +260,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     @Override
     public void healNow() {
         host.trace("ran holdfast heal now: "
-                + reconciler.healRequests().heal().plan().labelledExplanation());
+                + reconciler.healRequests().heal().plan().labeledExplanation());
     }
 
     @Override

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cluster.survey;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 
 /**
  * Thrown when {@code holdfast init} or {@code holdfast join} refuses to write a configuration, usually because two
@@ -26,7 +26,7 @@ public final class InitRefusedException extends Exception {
     }
 
     /** The reasons for a refusal. The Javadoc of each constant is copied into the reference documentation. */
-    public enum InitRefusal implements LabelledEnum {
+    public enum InitRefusal implements LabeledEnum {
         /** A Holdfast cluster already owns the VIP. Add this host with {@code holdfast join} instead. */
         CLUSTER_RUNS,
         /** The token is unreadable or malformed, or does not match the cluster token. */

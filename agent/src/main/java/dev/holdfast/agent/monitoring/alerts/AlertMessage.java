@@ -3,7 +3,7 @@ package dev.holdfast.agent.monitoring.alerts;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.time.Instant;
 import java.util.List;
 
@@ -34,7 +34,7 @@ record AlertMessage(
     private static final int MAX_TEXT_LENGTH = 1_800;
 
     /** Why a notification is sent. */
-    enum Kind implements LabelledEnum {
+    enum Kind implements LabeledEnum {
         PROBLEM,
         RESOLVED,
         NOTICE,

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.List;
 
 /**
@@ -11,7 +11,7 @@ import java.util.List;
  */
 record DeliveryFailure(Reason reason, String text, List<String> output) {
     /** The category of a failure, whose label is shown after the text. */
-    enum Reason implements LabelledEnum {
+    enum Reason implements LabeledEnum {
         UNKNOWN_HOST,
         RESTRICTED,
         UNREACHABLE,

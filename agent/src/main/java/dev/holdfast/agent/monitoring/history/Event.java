@@ -3,7 +3,7 @@ package dev.holdfast.agent.monitoring.history;
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.time.Instant;
 
 /**
@@ -27,7 +27,7 @@ public record Event(
     }
 
     /** The severity of an event. */
-    public enum Level implements LabelledEnum {
+    public enum Level implements LabeledEnum {
         ERROR,
         WARNING,
         INFO,
@@ -36,7 +36,7 @@ public record Event(
     }
 
     /** The type of an event, which also determines its severity. */
-    public enum Kind implements LabelledEnum {
+    public enum Kind implements LabeledEnum {
         AGENT_STARTED(Level.INFO),
         AGENT_STOPPED(Level.INFO),
         /** An operator has run {@code holdfast maintenance on} or {@code off}. */

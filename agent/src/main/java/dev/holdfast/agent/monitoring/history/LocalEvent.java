@@ -6,7 +6,7 @@ import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +35,7 @@ record LocalEvent(
     private static final int MAX_KEY_LENGTH = 300;
 
     /** How an event relates to other events with the same key. */
-    enum Phase implements LabelledEnum {
+    enum Phase implements LabeledEnum {
         /** A one-off event without a duration. */
         @JsonEnumDefaultValue
         ONE_OFF,

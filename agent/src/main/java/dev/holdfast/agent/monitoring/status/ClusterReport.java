@@ -10,7 +10,7 @@ import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -178,7 +178,7 @@ public record ClusterReport(
     }
 
     /** An explanation for a missing status, other than a failed host. */
-    public enum UnreachableReason implements LabelledEnum {
+    public enum UnreachableReason implements LabeledEnum {
         /** The host has joined the cluster, but its agent has never run. */
         NOT_STARTED,
         /** An operator has taken the host out of service. */

@@ -5,7 +5,7 @@ import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -158,11 +158,11 @@ public final class ClusterStatusText {
         return List.of(service.name(), words(service.state()), replicas, hosts, data);
     }
 
-    private static String cell(Optional<? extends LabelledEnum> value) {
+    private static String cell(Optional<? extends LabeledEnum> value) {
         return value.map(ClusterStatusText::words).orElse(EMPTY_CELL);
     }
 
-    private static String words(LabelledEnum value) {
+    private static String words(LabeledEnum value) {
         return value.label().replace('-', ' ');
     }
 }

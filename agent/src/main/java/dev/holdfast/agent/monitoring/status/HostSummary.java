@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ public record HostSummary(
     private static final int MAX_NAMES = 3;
 
     /** Whether the host's agent takes part in the cluster. */
-    public enum Condition implements LabelledEnum {
+    public enum Condition implements LabeledEnum {
         ONLINE,
         MAINTENANCE,
         /** The agent was stopped cleanly, and is expected to return. */
@@ -58,7 +58,7 @@ public record HostSummary(
     }
 
     /** The host's role in the Swarm. */
-    public enum Role implements LabelledEnum {
+    public enum Role implements LabeledEnum {
         LEADER,
         MANAGER,
         WORKER

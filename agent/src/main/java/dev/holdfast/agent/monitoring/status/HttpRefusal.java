@@ -1,12 +1,12 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 
 /**
  * The reason why the agent's HTTP server rejected or disconnected a client. Rejections are counted by reason in the
  * metrics.
  */
-public enum HttpRefusal implements LabelledEnum {
+public enum HttpRefusal implements LabeledEnum {
     /** The connection limit is reached, and the client's network has the most connections. */
     TOO_MANY_CONNECTIONS("too many connections are open"),
     /** The client read the response too slowly, so the server closed the connection. */

@@ -10,7 +10,7 @@ import com.typesafe.config.Config;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.config.TrackerKind;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
@@ -125,7 +125,7 @@ public record InstanceReport(
     }
 
     /** How advertisements are addressed. */
-    public enum TransportMode implements LabelledEnum {
+    public enum TransportMode implements LabeledEnum {
         @JsonEnumDefaultValue
         MULTICAST,
         UNICAST

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.Optional;
 
 /**
@@ -17,7 +17,7 @@ public record PlanKind(Type type, Optional<Action> action) {
     private static final String WOULD_PREFIX = "would-";
 
     /** The variants of {@link Plan}. */
-    public enum Type implements LabelledEnum {
+    public enum Type implements LabeledEnum {
         NOTHING_TO_DO,
         WAIT,
         REFUSE,
@@ -32,11 +32,11 @@ public record PlanKind(Type type, Optional<Action> action) {
     static PlanKind parse(String label) {
         boolean hypothetical = label.startsWith(WOULD_PREFIX);
         Optional<Action> action =
-                LabelledEnum.parse(Action.class, hypothetical ? label.substring(WOULD_PREFIX.length()) : label);
+                LabeledEnum.parse(Action.class, hypothetical ? label.substring(WOULD_PREFIX.length()) : label);
         if (action.isPresent()) {
             return new PlanKind(hypothetical ? Type.WOULD_ACT : Type.ACT, action);
         }
-        return new PlanKind(LabelledEnum.parse(Type.class, label).orElse(Type.UNKNOWN), Optional.empty());
+        return new PlanKind(LabeledEnum.parse(Type.class, label).orElse(Type.UNKNOWN), Optional.empty());
     }
 
     @JsonValue

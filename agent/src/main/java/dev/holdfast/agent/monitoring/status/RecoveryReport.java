@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.rules.Rules;
@@ -29,7 +29,7 @@ public record RecoveryReport(boolean forced, List<Step> steps) {
     private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(90);
 
     /** The state of a step. */
-    public enum State implements LabelledEnum {
+    public enum State implements LabeledEnum {
         DONE,
         /** The step was not needed. */
         SKIPPED,

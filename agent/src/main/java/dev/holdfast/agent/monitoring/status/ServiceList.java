@@ -11,7 +11,7 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.PinCandidate;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.services.TaskCheck;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
@@ -40,7 +40,7 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
             new PinCandidate.Details(Optional.empty(), List.of(), /* startFirst= */ false);
 
     /** The state of a service. Those that need attention come first. */
-    public enum State implements LabelledEnum {
+    public enum State implements LabeledEnum {
         /** No task is running. */
         DOWN,
         /** All hosts that were last known to run the service are down. */
@@ -58,7 +58,7 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
     }
 
     /** What keeps a stateful service on the hosts that have its data. */
-    public enum Pinning implements LabelledEnum {
+    public enum Pinning implements LabeledEnum {
         /** A placement constraint pins the service. */
         PINNED,
         /** Holdfast has added a temporary pin, and will remove it again. */

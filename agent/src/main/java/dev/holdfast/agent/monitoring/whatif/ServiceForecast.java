@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.whatif;
 
 import dev.holdfast.swarm.core.cluster.Placements;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -16,7 +16,7 @@ import java.util.TreeSet;
 public record ServiceForecast(String name, Outcome outcome, String text) {
 
     /** The possible outcomes for a service that loses tasks. */
-    public enum Outcome implements LabelledEnum {
+    public enum Outcome implements LabeledEnum {
         /** At least one task survives. */
         RUNS,
         /** A replacement task starts on another node. */

@@ -30,7 +30,7 @@ import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.host.EnumDefaults;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.RiseFall;
@@ -221,7 +221,7 @@ public final class JsonCodec {
     }
 
     /**
-     * Writes a {@link LabelledEnum} as its label, and defines how missing record components are read: a string,
+     * Writes a {@link LabeledEnum} as its label, and defines how missing record components are read: a string,
      * collection or primitive gets its empty value, and any other component is required unless it is optional.
      */
     private static final class Conventions extends JacksonAnnotationIntrospector {
@@ -230,7 +230,7 @@ public final class JsonCodec {
         @Override
         public String[] findEnumValues(MapperConfig<?> config, AnnotatedClass type, Enum<?>[] values, String[] names) {
             return Stream.of(values)
-                    .map(value -> value instanceof LabelledEnum labelled ? labelled.label() : value.name())
+                    .map(value -> value instanceof LabeledEnum labelled ? labelled.label() : value.name())
                     .toArray(String[]::new);
         }
 

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.cluster;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 
 /** Whether a Swarm node may run tasks, as set by {@code docker node update --availability}. */
-public enum Availability implements LabelledEnum {
+public enum Availability implements LabeledEnum {
     /** The node accepts new tasks. */
     ACTIVE,
     /** The node keeps its tasks, but accepts no new ones. */

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.cluster;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 
 /** The reason why a request to the Docker daemon got no usable response. See {@link ApiReply.Failed}. */
-public enum ConnectionFault implements LabelledEnum {
+public enum ConnectionFault implements LabeledEnum {
     /** The socket does not exist, or no process listens on it. */
     NOT_RUNNING,
     /** The socket exists, but this process lacks permission to use it. */

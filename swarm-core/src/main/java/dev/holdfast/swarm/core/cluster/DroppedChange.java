@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 
 /**
  * A change to the Swarm that was committed and then lost, because a manager that had never received it forced a
@@ -10,7 +10,7 @@ import dev.holdfast.swarm.core.reason.LabelledEnum;
 public record DroppedChange(Kind kind, String name, ChangeType type) {
 
     /** The kinds of Swarm objects, in dependency order: an object may refer to objects of earlier kinds. */
-    public enum Kind implements LabelledEnum {
+    public enum Kind implements LabeledEnum {
         /** The Swarm's settings and join tokens. */
         SWARM,
         SECRET,
@@ -34,7 +34,7 @@ public record DroppedChange(Kind kind, String name, ChangeType type) {
     }
 
     /** What the lost change did to the object. */
-    public enum ChangeType implements LabelledEnum {
+    public enum ChangeType implements LabeledEnum {
         CREATED,
         CHANGED,
         REMOVED

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.cluster;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 
 /** The state of a node's session with the Swarm leader, from {@code Status.State} in Docker's API. */
-public enum NodeState implements LabelledEnum {
+public enum NodeState implements LabeledEnum {
     /** The leader receives heartbeats from the node. */
     READY,
     /** The heartbeats have timed out. */

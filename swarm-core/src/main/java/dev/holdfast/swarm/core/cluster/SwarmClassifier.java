@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.cluster;
 
 import dev.holdfast.swarm.core.cluster.DockerReplies.SwarmInfo;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -24,7 +24,7 @@ public final class SwarmClassifier {
     private static final String ENCRYPTED = "swarm is encrypted";
 
     /** The values of {@code LocalNodeState} in {@code GET /info}. */
-    private enum LocalNodeState implements LabelledEnum {
+    private enum LocalNodeState implements LabeledEnum {
         INACTIVE,
         PENDING,
         ACTIVE,
@@ -35,7 +35,7 @@ public final class SwarmClassifier {
         static LocalNodeState parse(String text) {
             return text.isEmpty()
                     ? INACTIVE
-                    : LabelledEnum.parse(LocalNodeState.class, text.toLowerCase(Locale.ROOT))
+                    : LabeledEnum.parse(LocalNodeState.class, text.toLowerCase(Locale.ROOT))
                             .orElse(UNKNOWN);
         }
     }

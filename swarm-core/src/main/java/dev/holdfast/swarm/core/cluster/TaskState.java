@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.cluster;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 
 /** The current or desired state of a Swarm task. Docker's own states come first, in lifecycle order. */
-public enum TaskState implements LabelledEnum {
+public enum TaskState implements LabeledEnum {
     NEW,
     ALLOCATED,
     PENDING,

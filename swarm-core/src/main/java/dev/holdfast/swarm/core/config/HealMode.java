@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.core.config;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Optional;
 
@@ -8,7 +8,7 @@ import java.util.Optional;
  * The setting {@code swarm.heal.policy}, which decides what the agent may do without an operator's request. The gate
  * enforces it by comparing it with the {@code RequiredPolicy} of each proposed action.
  */
-public enum HealMode implements LabelledEnum {
+public enum HealMode implements LabeledEnum {
     /** Starts no repair, and only reports what {@link #GUARDED} would have done. */
     OBSERVE,
     /** Makes all protective repairs, but forces a new cluster only when an operator runs {@code holdfast heal now}. */

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.data;
 
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.world.DataNodes;
 import dev.holdfast.swarm.core.world.TaskMap;
 import java.util.List;
@@ -34,7 +34,7 @@ public record PinCandidate(
     private static final Set<Integer> ENTRY_PORTS = Set.of(53, 80, 443);
 
     /** Whether the service needs a pin, and whether there is a reason not to add one. */
-    public enum Status implements LabelledEnum {
+    public enum Status implements LabeledEnum {
         /** Swarm cannot move the service away from any data. */
         SAFE,
         /** The service is pinned, but the next deployment of its stack may remove the constraint. */

@@ -1,13 +1,13 @@
 package dev.holdfast.swarm.core.finding;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 
 /**
  * The kinds of problem that a {@link Finding} can report. The status, the web page, {@code holdfast doctor} and
  * the metrics identify a problem by its {@link #label}. The comments on the constants are also the descriptions
  * in {@code docs/reference/findings.md}.
  */
-public enum FindingCode implements LabelledEnum {
+public enum FindingCode implements LabeledEnum {
     /** Two or more hosts are MASTER for the same VIP. */
     TWO_MASTERS(Severity.ERROR),
     /** Another device on the network answers for a VIP that this host owns. */
@@ -212,7 +212,7 @@ public enum FindingCode implements LabelledEnum {
     NO_FAULT_TOLERANCE(Severity.WARNING);
 
     /** The severity of a finding, the most severe first. */
-    public enum Severity implements LabelledEnum {
+    public enum Severity implements LabeledEnum {
         /** Something does not work, or will not work when it is needed. */
         ERROR,
         /** Something may not work. */
@@ -257,7 +257,7 @@ public enum FindingCode implements LabelledEnum {
 
     /** Returns the code with the given label, or {@link #OTHER} if this version does not know the label. */
     public static FindingCode fromLabel(String label) {
-        return LabelledEnum.parse(FindingCode.class, label).orElse(OTHER);
+        return LabeledEnum.parse(FindingCode.class, label).orElse(OTHER);
     }
 
     public Severity severity() {

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.force;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.OperatorRequest;
 import dev.holdfast.swarm.core.world.ProbeHistory;
@@ -25,7 +25,7 @@ public final class ManagerProbes {
     private static final Duration HIDDEN_TTL = Duration.ofSeconds(30);
 
     /** Whether another manager is alive, as far as this host can determine. */
-    public enum Liveness implements LabelledEnum {
+    public enum Liveness implements LabeledEnum {
         /** The manager's Raft port accepted the latest probe, or any probe within the configured hold time. */
         ANSWERS,
         /** The manager was probed and is unreachable. */

@@ -2,7 +2,7 @@ package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.List;
 import java.util.Optional;
@@ -184,7 +184,7 @@ public sealed interface PeerReply {
             Optional<String> restartObstacle)
             implements PeerReply {
         /** The predicted decision. The labels match the plans in {@code holdfast status}. */
-        public enum Verdict implements LabelledEnum {
+        public enum Verdict implements LabeledEnum {
             /** The peer would force a new cluster. */
             FORCE,
             /**

@@ -1,13 +1,13 @@
 package dev.holdfast.swarm.core.peer;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.List;
 
 /**
  * The settings that {@code holdfast set} can change for the whole cluster. Every host with the cluster token can
  * change them, so for security none may ever name a command or a file.
  */
-public enum SettingKey implements LabelledEnum {
+public enum SettingKey implements LabeledEnum {
     POLICY("swarm.heal.policy"),
     WITNESSES("swarm.heal.witnesses"),
     ALERTS("alerts.url"),

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.core.plan;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  *       restores its labels and network attachments. The old node is demoted and removed.
  * </ul>
  */
-public enum Action implements LabelledEnum {
+public enum Action implements LabeledEnum {
     /** Forces a new cluster after the quorum is lost, which makes this node the only manager. */
     FORCE(Operation.Force.class, Scope.CLUSTER, new Limit(30, Duration.ZERO), Step.BEGINS, Risk.STOPS_TASKS),
 
@@ -116,7 +116,7 @@ public enum Action implements LabelledEnum {
     ;
 
     /** How far the effect of an action reaches, which determines the coordination that it needs. */
-    public enum Scope implements LabelledEnum {
+    public enum Scope implements LabeledEnum {
         /** The action changes only this host's networking, so it may run even while Docker hangs. */
         KERNEL,
         /** The action calls the Docker daemon, and is safe while other hosts act at the same time. */
@@ -134,7 +134,7 @@ public enum Action implements LabelledEnum {
     }
 
     /** A possible harmful side effect of an action. The gate has a check for each risk. */
-    public enum Risk implements LabelledEnum {
+    public enum Risk implements LabeledEnum {
         /** The action stops tasks, which Swarm may restart on another node without their data. */
         STOPS_TASKS,
         /** The action creates new tasks for a service, which Swarm may place on any node. */

@@ -50,7 +50,7 @@ public sealed interface Plan {
     }
 
     /** Returns the explanation, followed by the reason's label in brackets. */
-    default String labelledExplanation() {
+    default String labeledExplanation() {
         return explanation() + " [" + reasonLabel() + "]";
     }
 

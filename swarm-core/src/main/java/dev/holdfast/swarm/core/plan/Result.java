@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.plan;
 
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 
 /** The outcome of an attempt to execute an {@link Operation}, as recorded in the journal. */
-public enum Result implements LabelledEnum {
+public enum Result implements LabeledEnum {
     /** The operation has been recorded and has not ended yet. */
     RUNNING,
     SUCCESS,

@@ -4,7 +4,7 @@ package dev.holdfast.swarm.core.reason;
  * Why Holdfast keeps new tasks off a node. The constants are in order of urgency. Each has the same label as its
  * {@link #reason}, under which it appears in the log, the journal and the host's report.
  */
-public enum HoldReason implements LabelledEnum {
+public enum HoldReason implements LabeledEnum {
     /** This host has forced a new cluster, and its recovery needs the node paused or drained. */
     RECOVERING(Reason.RECOVERING),
     /** Swarm has marked the node {@code Down}, or may be about to. */

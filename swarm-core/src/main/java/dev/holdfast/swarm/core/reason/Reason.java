@@ -11,7 +11,7 @@ import java.util.Optional;
  * <p>Each text is a clause without a final period, so that it can follow a colon. The texts use the terms of
  * {@code docs/glossary.md}.
  */
-public enum Reason implements LabelledEnum {
+public enum Reason implements LabeledEnum {
 
     // Reasons of the gate: the safety checks that apply to the proposals of all rules.
 

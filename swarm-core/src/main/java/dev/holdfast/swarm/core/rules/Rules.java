@@ -2,7 +2,7 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.force.ForceConditions;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.reason.LabelledEnum;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.recovery.HoldRule;
 import dev.holdfast.swarm.core.recovery.PinRule;
 import dev.holdfast.swarm.core.recovery.RecoverRule;
@@ -25,7 +25,7 @@ import java.util.Optional;
  * All {@link Rule}s, in order of priority. If several rules propose an admissible action in one reconciliation
  * round, only the first action runs. Each constant gives its rule a name and delegates to it.
  */
-public enum Rules implements LabelledEnum, Rule {
+public enum Rules implements LabeledEnum, Rule {
     // Pinning services to the hosts with their data comes first, because Swarm moves tasks within seconds of a forced
     // recovery.
     PIN(new PinRule()),

@@ -8,7 +8,7 @@ import java.util.Optional;
  * An enum whose constants have a kebab-case label, used in logs, the journal, the status and metrics. Users see
  * the labels, so a rename changes the public interface.
  */
-public interface LabelledEnum {
+public interface LabeledEnum {
 
     /** Implemented by {@link Enum#name()}. */
     String name();
@@ -19,7 +19,7 @@ public interface LabelledEnum {
     }
 
     /** Returns the constant with the given label, if there is one. */
-    static <E extends Enum<E> & LabelledEnum> Optional<E> parse(Class<E> type, String label) {
+    static <E extends Enum<E> & LabeledEnum> Optional<E> parse(Class<E> type, String label) {
         return EnumSet.allOf(type).stream()
                 .filter(constant -> constant.label().equals(label))
                 .findFirst();

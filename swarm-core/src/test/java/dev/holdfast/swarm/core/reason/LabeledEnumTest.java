@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Tests how {@link LabelledEnum} derives a label from a constant's name. */
-class LabelledEnumTest {
+/** Tests how {@link LabeledEnum} derives a label from a constant's name. */
+class LabeledEnumTest {
 
     @Test
     void convertsConstantNameToKebabCase() {
