@@ -610,7 +610,8 @@ public final class Agent {
             case PeerRequest.Status status -> statusService.handleStatusRequest(status);
             case PeerRequest.Notes notes -> history.handleSync(notes);
             case PeerRequest.Probe probe -> firewallProbes.answer(probe);
-            default -> swarm.reconciler().isPresent() ? swarm.answer(from, request) : PeerReply.refused(Reason.DISABLED);
+            default ->
+                swarm.reconciler().isPresent() ? swarm.answer(from, request) : PeerReply.refused(Reason.DISABLED);
         };
     }
 
@@ -742,7 +743,8 @@ public final class Agent {
     }
 
     private Optional<Integer> overlayPort() {
-        return swarm.reconciler().flatMap(healer -> healer.world().addressTracking().overlayPort());
+        return swarm.reconciler()
+                .flatMap(healer -> healer.world().addressTracking().overlayPort());
     }
 
     /** Updates the service VIPs, and publishes the reconciler's report to the other agents. */

@@ -518,7 +518,10 @@ class AgentTest {
     @Test
     void releasesRunDirWhenEngineFailsToStart() throws Exception {
         assertThatThrownBy(() -> Agent.start(
-                        () -> ConfigLoader.load(configFile), directory.resolve("other"), directory.resolve("state"), _ -> {
+                        () -> ConfigLoader.load(configFile),
+                        directory.resolve("other"),
+                        directory.resolve("state"),
+                        _ -> {
                             throw new EngineException("CAP_NET_RAW is missing");
                         }))
                 .isInstanceOf(StartupException.class)

@@ -146,7 +146,18 @@ class DocumentationTest {
             // An empty run directory keeps these commands away from a real agent on this machine.
             words.addAll(List.of("--run-dir", directory.toString()));
         }
-        if (Stream.of("init", "join", "token", "sign", "forget", "address", "set", "maintenance", "pin", "doctor", "whatif")
+        if (Stream.of(
+                        "init",
+                        "join",
+                        "token",
+                        "sign",
+                        "forget",
+                        "address",
+                        "set",
+                        "maintenance",
+                        "pin",
+                        "doctor",
+                        "whatif")
                 .anyMatch(line::startsWith)) {
             // These commands could change this machine or reach its Docker. With --help they are parsed but not run.
             words.add("--help");

@@ -53,11 +53,12 @@ class HandoverHandlerTest {
                   VI_2 { interface = eth0, virtual-router-id = 52, addresses = ["10.0.0.71/24"] }
                 }
                 """.formatted(port));
-        agent = Agent.start(() -> ConfigLoader.load(file), directory.resolve("run"), directory.resolve("state"), listener -> {
-            FakeVrrpEngine fake = new FakeVrrpEngine(listener);
-            engine.set(fake);
-            return fake;
-        });
+        agent = Agent.start(
+                () -> ConfigLoader.load(file), directory.resolve("run"), directory.resolve("state"), listener -> {
+                    FakeVrrpEngine fake = new FakeVrrpEngine(listener);
+                    engine.set(fake);
+                    return fake;
+                });
     }
 
     @AfterEach

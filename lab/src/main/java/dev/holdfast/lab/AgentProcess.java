@@ -88,8 +88,8 @@ public final class AgentProcess implements AutoCloseable {
 
     /** Starts the agent with a keepalived.conf, and waits until its HTTP server responds. */
     public static AgentProcess startWithKeepalivedConf(Host host, String config) {
-        AgentProcess agent =
-                new AgentProcess(host, "--keepalived-conf", host.write("keepalived.conf", config), LaunchOptions.DEFAULT);
+        AgentProcess agent = new AgentProcess(
+                host, "--keepalived-conf", host.write("keepalived.conf", config), LaunchOptions.DEFAULT);
         agent.awaitUp();
         return agent;
     }

@@ -91,7 +91,8 @@ public final class Await {
                 throw new LabException("the condition stopped holding: " + what);
             }
             // Poll more often than until() does, because a brief violation between two polls would be missed.
-            LockSupport.parkNanos(Math.clamp(3 * (System.nanoTime() - pollStart), SLOW_POLL_NANOS, LONGEST_WATCH_NANOS));
+            LockSupport.parkNanos(
+                    Math.clamp(3 * (System.nanoTime() - pollStart), SLOW_POLL_NANOS, LONGEST_WATCH_NANOS));
         }
     }
 

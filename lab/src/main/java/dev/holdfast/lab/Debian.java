@@ -110,8 +110,7 @@ final class Debian implements AutoCloseable {
                     .filter(mount -> mount[2].equals("cgroup2"))
                     .map(mount -> Path.of(mount[1]))
                     .findFirst()
-                    .orElseThrow(
-                            () -> new LabException("systemd needs cgroup v2, which is not mounted"));
+                    .orElseThrow(() -> new LabException("systemd needs cgroup v2, which is not mounted"));
         } catch (IOException e) {
             throw new LabException("cannot read /proc/mounts", e);
         }

@@ -181,7 +181,11 @@ public final class Host {
     /** Like {@link #start(String, String...)}, with additional environment variables as {@code NAME=value}. */
     public LabProcess start(String processName, List<String> command, List<String> environment) {
         LabProcess process = LabProcess.start(
-                name + "/" + processName, inside(command), directory, directory.resolve(processName + ".log"), environment);
+                name + "/" + processName,
+                inside(command),
+                directory,
+                directory.resolve(processName + ".log"),
+                environment);
         lab.register(process);
         return process;
     }

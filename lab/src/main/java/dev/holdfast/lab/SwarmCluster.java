@@ -138,8 +138,9 @@ public final class SwarmCluster {
 
     /** Returns how many managers the engine reports as reachable, or 0 if it cannot list the nodes. */
     public static int reachableManagers(Engine engine) {
-        return (int)
-                Swarm.nodes(engine).stream().filter(Swarm.Node::reachableManager).count();
+        return (int) Swarm.nodes(engine).stream()
+                .filter(Swarm.Node::reachableManager)
+                .count();
     }
 
     /**

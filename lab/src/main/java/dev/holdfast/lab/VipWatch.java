@@ -120,7 +120,8 @@ public final class VipWatch implements AutoCloseable {
     /** Returns when the host first acquired the VIP at or after the given time, if it has. */
     public Optional<Instant> takenBy(Host host, Instant atOrAfter) {
         return ownerships().stream()
-                .filter(ownership -> ownership.host() == host && !ownership.from().isBefore(atOrAfter))
+                .filter(ownership ->
+                        ownership.host() == host && !ownership.from().isBefore(atOrAfter))
                 .map(Ownership::from)
                 .findFirst();
     }
@@ -132,7 +133,9 @@ public final class VipWatch implements AutoCloseable {
      */
     public Instant awaitTakenBy(Host host, Instant atOrAfter, Duration limit) {
         return Await.value(
-                host + " to acquire " + ip, limit, () -> takenBy(host, atOrAfter).orElse(null));
+                host + " to acquire " + ip,
+                limit,
+                () -> takenBy(host, atOrAfter).orElse(null));
     }
 
     /** Returns the longest period since the given time during which two hosts owned the VIP simultaneously. */

@@ -3,8 +3,8 @@ package dev.holdfast.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.EngineProxy.Call;
-import dev.holdfast.lab.EngineProxy.Lost;
 import dev.holdfast.lab.EngineProxy.Interceptor;
+import dev.holdfast.lab.EngineProxy.Lost;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;

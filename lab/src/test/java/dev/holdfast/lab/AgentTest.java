@@ -92,7 +92,9 @@ class AgentTest {
                 .isOne();
         double sent = agent.metric("holdfast_vrrp_advertisements_sent_total");
         Await.until(
-                "advertisements to be counted", LIMIT, () -> agent.metric("holdfast_vrrp_advertisements_sent_total") > sent);
+                "advertisements to be counted",
+                LIMIT,
+                () -> agent.metric("holdfast_vrrp_advertisements_sent_total") > sent);
     }
 
     @Test
@@ -157,7 +159,9 @@ class AgentTest {
         a.exec("ip", "link", "delete", "uplink");
         agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         Await.until(
-                "the status to report the missing interface", LIMIT, () -> agent.status().toString().contains("no such interface"));
+                "the status to report the missing interface",
+                LIMIT,
+                () -> agent.status().toString().contains("no such interface"));
     }
 
     @Test
@@ -253,11 +257,14 @@ class AgentTest {
                         """.formatted(check, a.interfaceName(), Router.VIP, open, slow, fault));
         agent.process().awaitLine("hook /bin/sh for BACKUP failed: exit status 1: nobody", LIMIT);
         agent.process().awaitLine("not run as root: any user can change " + open, LIMIT);
-        Await.until("the slow MASTER hook to start", LIMIT, () -> a.read("notified").contains("master"));
+        Await.until(
+                "the slow MASTER hook to start", LIMIT, () -> a.read("notified").contains("master"));
         a.write("bad", "");
         agent.process().awaitLine("Script check is DOWN: exit status 1: no service", LIMIT);
         Await.until(
-                "the FAULT hook to run concurrently", LIMIT, () -> a.read("notified").contains("fault"));
+                "the FAULT hook to run concurrently",
+                LIMIT,
+                () -> a.read("notified").contains("fault"));
         assertThat(a.read("notified")).doesNotContain("open");
     }
 

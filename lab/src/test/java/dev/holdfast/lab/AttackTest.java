@@ -212,7 +212,8 @@ class AttackTest {
                     () -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_bad") > 0);
         }
         // The agent must still react to a reload.
-        Command.run("rm", "-rf", a.directory().resolve("holdfast.conf").toString()).orThrow();
+        Command.run("rm", "-rf", a.directory().resolve("holdfast.conf").toString())
+                .orThrow();
         agent.reload(config(a, 200, known));
         assertThat(agent.log()).contains("Configuration reloaded");
         return cost;

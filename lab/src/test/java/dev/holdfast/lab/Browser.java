@@ -63,7 +63,8 @@ final class Browser implements AutoCloseable {
     static Browser start(Path directory) {
         return start(
                 directory,
-                command -> LabProcess.start("chromium", command, directory, directory.resolve("chromium.log"), List.of()));
+                command ->
+                        LabProcess.start("chromium", command, directory, directory.resolve("chromium.log"), List.of()));
     }
 
     private static Browser start(Path directory, Function<List<String>, LabProcess> starter) {

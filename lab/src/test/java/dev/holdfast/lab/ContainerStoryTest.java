@@ -203,7 +203,8 @@ class ContainerStoryTest {
         Matcher matcher = Pattern.compile("b is reachable again after (\\d+) min(?: (\\d+) s)?")
                 .matcher(events.toString());
         assertThat(matcher.find()).isTrue();
-        assertThat(Duration.parse("PT%sM%sS".formatted(matcher.group(1), Objects.requireNonNullElse(matcher.group(2), "0"))))
+        assertThat(Duration.parse(
+                        "PT%sM%sS".formatted(matcher.group(1), Objects.requireNonNullElse(matcher.group(2), "0"))))
                 .isCloseTo(absence, Duration.ofSeconds(45));
         assertThat(events.toString()).contains("c restarted Docker. Reason:", "c recovered the Swarm in ");
     }

@@ -302,10 +302,15 @@ class DoctorTest {
                             == 3);
         }
         agents.get(1).process().kill();
-        Await.until("b to be reported as down", LIMIT, () -> master.command("status").contains("b is down"));
+        Await.until(
+                "b to be reported as down",
+                LIMIT,
+                () -> master.command("status").contains("b is down"));
         master.restart();
         Await.until(
-                "b to still be reported as down", LIMIT, () -> master.command("status").contains("b is down"));
+                "b to still be reported as down",
+                LIMIT,
+                () -> master.command("status").contains("b is down"));
         master.command("forget", "b");
         Await.until("b to be forgotten", LIMIT, () -> !master.command("status").contains("b is down"));
     }

@@ -26,7 +26,8 @@ class EntrypointTest {
             run  | signal HUP       | 0 | start HUP
             """)
     void forwardsSignalsAndRestartsOnlyCrashedAgent(
-            String command, String firstRun, int status, String expectedOutput, @TempDir Path directory) throws IOException {
+            String command, String firstRun, int status, String expectedOutput, @TempDir Path directory)
+            throws IOException {
         Command.Output result = run(command, firstRun, directory);
 
         assertThat(result.out().lines()).containsExactly(expectedOutput.split(" ", -1));
@@ -46,7 +47,8 @@ class EntrypointTest {
             slow shutdown      | notify READY=1; notify STOPPING=1; sleep 5                      | start
             container paused   | notify READY=1; beat 1; pause 5; sleep 0.5; beat 2              | start
             """)
-    void restartsOnlyHungAgent(String name, String firstRun, String expectedOutput, @TempDir Path directory) throws IOException {
+    void restartsOnlyHungAgent(String name, String firstRun, String expectedOutput, @TempDir Path directory)
+            throws IOException {
         Command.Output result = run("run", firstRun, directory);
 
         assertThat(result.out().lines()).as(name).containsExactly(expectedOutput.split(" ", -1));

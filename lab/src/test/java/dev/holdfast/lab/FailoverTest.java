@@ -58,7 +58,9 @@ class FailoverTest {
 
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Await.until(
-                "the first advertisement from a", LIMIT, () -> sniffer.lastAdvertOf(a).isPresent());
+                "the first advertisement from a",
+                LIMIT,
+                () -> sniffer.lastAdvertOf(a).isPresent());
         assertThat(client.succeeds("ping", "-c1", "-W2", Router.VIP)).isTrue();
         assertThat(client.neighbor(Router.VIP)).contains(a.mac());
         // With unicast, the advertisements of b only reach the wire if b has resolved a's address before the cut.
@@ -74,7 +76,9 @@ class FailoverTest {
 
         // Once the sniffer has recorded b's first advertisement, it has recorded all earlier packets too.
         Await.until(
-                "the first advertisement from b", LIMIT, () -> sniffer.lastAdvertOf(b).isPresent());
+                "the first advertisement from b",
+                LIMIT,
+                () -> sniffer.lastAdvertOf(b).isPresent());
         Instant lastHeard = sniffer.lastAdvertOf(a).orElseThrow().at();
         Duration masterDown = Duration.ofMillis(mode.masterDownMillis(LOW));
         assertThat(Duration.between(lastHeard, taken))

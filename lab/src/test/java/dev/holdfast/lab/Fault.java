@@ -21,7 +21,8 @@ enum Fault {
             int logStart = logLength(routers.second());
             routers.first().process().kill();
             routers.awaitOwners(Set.of(routers.second()));
-            awaitLogged(routers.second(), logStart, "\\(VI_4\\) Entering MASTER STATE.*10\\.77\\.0\\.11 was last heard");
+            awaitLogged(
+                    routers.second(), logStart, "\\(VI_4\\) Entering MASTER STATE.*10\\.77\\.0\\.11 was last heard");
             awaitLogged(routers.second(), logStart, "\\(VI_6\\) Entering MASTER STATE.*fe80::\\S+ was last heard");
             Instant restored = Instant.now();
             routers.first().agent().restart();

@@ -159,6 +159,7 @@ class HandoverTest {
     }
 
     private static void awaitAnswersOf(Host host, Probe probe) {
-        Await.until("answers from " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
+        Await.until(
+                "answers from " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
     }
 }

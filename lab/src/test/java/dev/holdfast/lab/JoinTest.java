@@ -475,7 +475,9 @@ class JoinTest {
         a.command("sign", "--yes");
         for (AgentProcess agent : List.of(a, b, c)) {
             Await.until(
-                    "signed advertisements", LIMIT, () -> !agent.status().toString().contains("advertisements-unsigned"));
+                    "signed advertisements",
+                    LIMIT,
+                    () -> !agent.status().toString().contains("advertisements-unsigned"));
         }
         assertAlwaysBackup(b, c);
         assertThat(a.log()).containsOnlyOnce("Entering MASTER");

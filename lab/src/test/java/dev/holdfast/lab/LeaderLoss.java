@@ -91,7 +91,8 @@ enum LeaderLoss implements SwarmTrial.Scenario {
         fail(trial, leader);
         SwarmCluster.awaitLeader(this == RESTARTED ? trial.managers() : others, Await.LIMIT);
         trial.took("leader", injectedAt);
-        createServiceDuringFault(this == RESTARTED ? trial.managers() : others, "made-meanwhile-" + injectedAt.toEpochMilli());
+        createServiceDuringFault(
+                this == RESTARTED ? trial.managers() : others, "made-meanwhile-" + injectedAt.toEpochMilli());
         trial.waitOutHold();
         Duration left = minimumDuration().minus(Duration.between(injectedAt, Instant.now()));
         if (left.isPositive()) {

@@ -24,35 +24,36 @@ class LoadBalancerAfterForceTest {
 
     @Test
     void restartsDockerRightAfterForce(Lab lab) throws Exception {
-        SwarmTrial.run("a forced recovery with an ingress port", lab, Setup.of(2).withWorkers(1), trial -> {
-            Dockerd survivor = trial.manager(1);
+        SwarmTrial.run(
+                "a forced recovery with an ingress port", lab, Setup.of(2).withWorkers(1), trial -> {
+                    Dockerd survivor = trial.manager(1);
 
-            startReloadedProxy(survivor);
-            loseTheOtherManager(trial);
-            trial.agent(survivor).process().awaitLine("quorum recovered", SwarmTrial.REJOIN);
-            Await.untilEqual(
-                    "the proxy",
-                    SwarmTrial.SOON,
-                    () -> survivor.get("/containers/proxy/json")
-                            .at("/State/Status")
-                            .asText(),
-                    "running");
-            awaitWorkerReached(trial, survivor);
-            assertThat(survivor.disruptiveActions())
-                    .as("one force and one restart")
-                    .hasSize(2);
-            trial.assertForces(1);
-            assertThat(trial.agent(survivor)
-                            .metric(
-                                    "holdfast_swarm_action_duration_seconds_sum",
-                                    "action",
-                                    "force",
-                                    "result",
-                                    "success"))
-                    .as("the duration of the force")
-                    .isPositive();
-            trial.assertKept(survivor);
-        });
+                    startReloadedProxy(survivor);
+                    loseTheOtherManager(trial);
+                    trial.agent(survivor).process().awaitLine("quorum recovered", SwarmTrial.REJOIN);
+                    Await.untilEqual(
+                            "the proxy",
+                            SwarmTrial.SOON,
+                            () -> survivor.get("/containers/proxy/json")
+                                    .at("/State/Status")
+                                    .asText(),
+                            "running");
+                    awaitWorkerReached(trial, survivor);
+                    assertThat(survivor.disruptiveActions())
+                            .as("one force and one restart")
+                            .hasSize(2);
+                    trial.assertForces(1);
+                    assertThat(trial.agent(survivor)
+                                    .metric(
+                                            "holdfast_swarm_action_duration_seconds_sum",
+                                            "action",
+                                            "force",
+                                            "result",
+                                            "success"))
+                            .as("the duration of the force")
+                            .isPositive();
+                    trial.assertKept(survivor);
+                });
     }
 
     @Test
@@ -137,15 +138,17 @@ class LoadBalancerAfterForceTest {
     @Test
     @Tag("soak")
     void reportsFailedRestartAndKeepsSwarmHealed(Lab lab) throws Exception {
-        SwarmTrial.run("the restart after a forced recovery fails", lab, Setup.of(2).withWorkers(1), trial -> {
-            Dockerd survivor = trial.manager(1);
-            trial.configure(survivor, "heal.restart-docker = [\"/bin/false\"]");
-            loseTheOtherManager(trial);
-            trial.agent(survivor).process().awaitLine("hanging since a forced recovery", SwarmTrial.REJOIN);
-            assertThat(trial.agent(survivor).log()).contains("error occurred while Holdfast was restarting Docker");
-            trial.assertForces(1);
-            trial.assertKept(survivor);
-        });
+        SwarmTrial.run(
+                "the restart after a forced recovery fails", lab, Setup.of(2).withWorkers(1), trial -> {
+                    Dockerd survivor = trial.manager(1);
+                    trial.configure(survivor, "heal.restart-docker = [\"/bin/false\"]");
+                    loseTheOtherManager(trial);
+                    trial.agent(survivor).process().awaitLine("hanging since a forced recovery", SwarmTrial.REJOIN);
+                    assertThat(trial.agent(survivor).log())
+                            .contains("error occurred while Holdfast was restarting Docker");
+                    trial.assertForces(1);
+                    trial.assertKept(survivor);
+                });
     }
 
     /**

@@ -145,7 +145,10 @@ class MonitoringTest {
         prometheus.awaitFiring(LIMIT, "HoldfastTwoMasters");
         Firewall.open(b);
         agentB.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
-        Await.until("the two-MASTERs alert to resolve", LIMIT, () -> !prometheus.firing().contains("HoldfastTwoMasters"));
+        Await.until(
+                "the two-MASTERs alert to resolve",
+                LIMIT,
+                () -> !prometheus.firing().contains("HoldfastTwoMasters"));
 
         // Fail the health check on both hosts.
         Files.delete(healthyA);

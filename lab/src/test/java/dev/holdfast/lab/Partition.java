@@ -121,7 +121,9 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
                 .toList();
         if (avoidsSplitBrain()) {
             trial.assertRecovered(restored);
-            assertThat(trial.services()).as("the services that were created during the partition").containsAll(made);
+            assertThat(trial.services())
+                    .as("the services that were created during the partition")
+                    .containsAll(made);
         } else {
             observe(trial, made);
         }

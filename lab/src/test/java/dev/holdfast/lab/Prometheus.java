@@ -32,8 +32,10 @@ final class Prometheus {
      * @throws LabException if it is missing
      */
     static Path program(String name) {
-        Stream<Path> directories = Stream.of(System.getenv("PATH").split(":", -1)).map(Path::of);
-        return directories.map(directory -> directory.resolve(name))
+        Stream<Path> directories =
+                Stream.of(System.getenv("PATH").split(":", -1)).map(Path::of);
+        return directories
+                .map(directory -> directory.resolve(name))
                 .filter(Files::isExecutable)
                 .findFirst()
                 .orElseThrow(() -> new LabException(

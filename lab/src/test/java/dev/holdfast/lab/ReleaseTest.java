@@ -259,7 +259,9 @@ class ReleaseTest {
         String process = host.property("holdfast", "MainPID");
 
         on(host, INSTALL);
-        assertThat(host.property("holdfast", "MainPID")).as("the process ID without a new version").isEqualTo(process);
+        assertThat(host.property("holdfast", "MainPID"))
+                .as("the process ID without a new version")
+                .isEqualTo(process);
 
         offer(NEW);
         on(host, INSTALL);

@@ -194,7 +194,10 @@ final class RouterPair {
                     return false;
                 }
                 if (!owners.equals(hosts)) {
-                    Await.until("the router that released " + vip + " to say that it slept", LIMIT, () -> hasStalled(since));
+                    Await.until(
+                            "the router that released " + vip + " to say that it slept",
+                            LIMIT,
+                            () -> hasStalled(since));
                 }
             }
             return true;
@@ -257,7 +260,8 @@ final class RouterPair {
         Instant quiet = Instant.now().plus(NOISE);
         if (first.isHoldfast() || second.isHoldfast()) {
             Await.until(
-                    "the first to send, and the second to receive, %d more advertisements from each family".formatted(adverts),
+                    "the first to send, and the second to receive, %d more advertisements from each family"
+                            .formatted(adverts),
                     LIMIT,
                     () -> INSTANCES.stream()
                             .allMatch(instance -> (!first.isHoldfast()

@@ -70,8 +70,8 @@ class SeedConfigurationsTest {
         List<AgentProcess> agents = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             Host host = lab.host("q" + i, "wlan0", "192.168.37.1" + i + "/22");
-            Path notify =
-                    host.writeScript("notify.sh", "#!/bin/sh\necho \"$1 $2 $3\" >> " + host.directory() + "/notified\n");
+            Path notify = host.writeScript(
+                    "notify.sh", "#!/bin/sh\necho \"$1 $2 $3\" >> " + host.directory() + "/notified\n");
             agents.add(AgentProcess.startWithKeepalivedConf(
                     host,
                     replacing(

@@ -60,7 +60,8 @@ final class ServiceClient implements AutoCloseable {
     }
 
     private static void awaitAllManagers(SwarmCluster cluster, Dockerd leader, Duration limit) {
-        Await.untilEqual("hosts that don't serve the whole page", limit, () -> failingHosts(cluster, leader), List.of());
+        Await.untilEqual(
+                "hosts that don't serve the whole page", limit, () -> failingHosts(cluster, leader), List.of());
     }
 
     private static List<String> failingHosts(SwarmCluster cluster, Dockerd leader) {

@@ -37,7 +37,8 @@ class StacksSoakTest {
             assertThat(agent.status().path("problems").valueStream().toList())
                     .noneMatch(problem -> problem.path("code").asText().equals("service-not-pinned")
                             && problem.path("detail").asText().matches(".*(cache|grace|shared|tied)_it.*"));
-            String volume = recoveringManager.get("/containers/" + task(recoveringManager, "cache") + "/json")
+            String volume = recoveringManager
+                    .get("/containers/" + task(recoveringManager, "cache") + "/json")
                     .at("/Mounts/0/Name")
                     .asText();
 
@@ -55,7 +56,10 @@ class StacksSoakTest {
             assertThat(starts).isNotEmptyFile();
             String tool = recoveringManager.docker("ps", "-a", "-f", "label=holdfast.kept", "--format", "{{.Names}}");
             assertThat(agent.log()).contains("docker rm -v " + tool);
-            recoveringManager.docker("cp", tool + ":/data/starts", recoveringManager.host().directory().toString());
+            recoveringManager.docker(
+                    "cp",
+                    tool + ":/data/starts",
+                    recoveringManager.host().directory().toString());
             recoveringManager.docker("rm", "-v", tool);
             recoveringManager.docker("volume", "rm", volume);
             assertThat(starts).doesNotExist();
@@ -92,7 +96,8 @@ class StacksSoakTest {
     private static void recoverAndAssertTasksStay(SwarmTrial trial, List<String> stacks) {
         Dockerd recoveringManager = trial.manager(1);
         Dockerd worker = trial.cluster().workers().getFirst();
-        List<String> before = stacks.stream().map(stack -> task(recoveringManager, stack)).toList();
+        List<String> before =
+                stacks.stream().map(stack -> task(recoveringManager, stack)).toList();
         trial.manager(2).host().link().cut();
         recoveringManager.awaitForceCall(SwarmTrial.REJOIN);
         for (String stack : stacks) {

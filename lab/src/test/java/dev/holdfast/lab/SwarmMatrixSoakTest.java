@@ -85,7 +85,9 @@ class SwarmMatrixSoakTest {
             Dockerd second = trial.manager(2);
             QuorumLoss.loseAndRecover(trial, List.of(trial.manager(1), second));
             Instant returned = second.host().link().restore();
-            trial.agent(second).process().awaitLine("has finished taking this node out of the Swarm", SwarmTrial.REJOIN);
+            trial.agent(second)
+                    .process()
+                    .awaitLine("has finished taking this node out of the Swarm", SwarmTrial.REJOIN);
             SwarmCluster.awaitLeader(trial.managersExcept(List.of(trial.manager(1))), SwarmTrial.RAFT);
             trial.took("manager again", returned);
             trial.assertRecovered(trial.manager(1).host().link().restore());
@@ -196,9 +198,11 @@ class SwarmMatrixSoakTest {
             Dockerd recoveringManager = trial.manager(1);
             Dockerd last = trial.manager(3);
             // A service that is lost with m1 gives the others a reason to force as soon as the hold time has passed.
-            trial.managersExcept(List.of(recoveringManager)).forEach(engine -> setAvailability(recoveringManager, engine, "pause"));
+            trial.managersExcept(List.of(recoveringManager))
+                    .forEach(engine -> setAvailability(recoveringManager, engine, "pause"));
             Swarm.createService(recoveringManager, "single", 1);
-            trial.managersExcept(List.of(recoveringManager)).forEach(engine -> setAvailability(recoveringManager, engine, "active"));
+            trial.managersExcept(List.of(recoveringManager))
+                    .forEach(engine -> setAvailability(recoveringManager, engine, "active"));
             trial.waitOutHold();
             QuorumLoss.loseAndRecover(trial, trial.managersExcept(List.of(recoveringManager)));
             trial.configure(last, "heal.patience = 10m");
@@ -334,7 +338,10 @@ class SwarmMatrixSoakTest {
             trial.shareLoadWith(survivors.getLast());
             List<Dockerd> lost = trial.managersExcept(survivors);
             lost.forEach(engine -> engine.host().link().cut());
-            Await.until("a forced recovery", SwarmTrial.REJOIN, () -> trial.cluster().forceCalls() > 0);
+            Await.until(
+                    "a forced recovery",
+                    SwarmTrial.REJOIN,
+                    () -> trial.cluster().forceCalls() > 0);
             SwarmCluster.awaitLeader(survivors, SwarmTrial.RAFT);
             SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
             trial.assertForces(1);

@@ -23,7 +23,8 @@ final class TinyDisk {
      */
     static LaunchOptions around(Host host) {
         String mounts = AgentProcess.directories(host).stream()
-                .map(directory -> "mkdir -p %s && mount -t tmpfs -o size=256k tmpfs %s && ".formatted(directory, directory))
+                .map(directory ->
+                        "mkdir -p %s && mount -t tmpfs -o size=256k tmpfs %s && ".formatted(directory, directory))
                 .collect(Collectors.joining());
         return new LaunchOptions(
                 List.of("unshare", "--mount", "--propagation", "private", "sh", "-c", mounts + "exec \"$@\"", "sh"),
@@ -65,7 +66,8 @@ final class TinyDisk {
     /** Returns the content of the agent's {@code state} file, or an empty string if it cannot be read. */
     static String stateFile(AgentProcess agent) {
         try {
-            return Files.readString(seenBy(agent, agent.host().directory().resolve("run/state")), StandardCharsets.UTF_8);
+            return Files.readString(
+                    seenBy(agent, agent.host().directory().resolve("run/state")), StandardCharsets.UTF_8);
         } catch (IOException e) {
             return "";
         }

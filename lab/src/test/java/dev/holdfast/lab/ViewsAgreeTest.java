@@ -63,7 +63,9 @@ class ViewsAgreeTest {
 
         a.reload(config(hostA, 200, "track.scripts = [{ name = broken, weight = -20 }]"));
         assertAllViewsReport(List.of(b, a), "weight-too-small");
-        assertThat(a.tryCommand("check", hostA.directory().resolve("holdfast.conf").toString())
+        assertThat(a.tryCommand(
+                                "check",
+                                hostA.directory().resolve("holdfast.conf").toString())
                         .err())
                 .contains("A failed health check can never cause a failover of " + Router.VIP);
 

@@ -245,7 +245,8 @@ class VipCasesTest {
         Path unpacked = Examples.file("lab/target/tools/" + program).normalize();
         Stream.of(Path.of("/usr"), Path.of("/lib"), Path.of("/lib64"), unpacked)
                 .filter(Files::exists)
-                .forEach(directory -> options.add("--mount=type=bind,readonly,source=" + directory + ",target=" + directory));
+                .forEach(directory ->
+                        options.add("--mount=type=bind,readonly,source=" + directory + ",target=" + directory));
         Swarm.createService(
                 a, program, options, "sh", "-c", """
                 echo "$1" >/config.yaml

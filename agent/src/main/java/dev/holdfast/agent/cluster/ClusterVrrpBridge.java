@@ -187,7 +187,8 @@ public final class ClusterVrrpBridge implements LocalMember {
     }
 
     private Optional<InetAddress> swarmNodeAddress() {
-        return reconciler.get()
+        return reconciler
+                .get()
                 .flatMap(running -> running.world().docker().snapshot())
                 .flatMap(SwarmSnapshot::nodeAddress)
                 .flatMap(address -> Endpoint.parse(address, Endpoint.SWARM_PORT))

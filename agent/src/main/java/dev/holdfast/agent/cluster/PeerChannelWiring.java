@@ -120,7 +120,8 @@ public final class PeerChannelWiring implements AutoCloseable {
     }
 
     private AgentReport localReport() {
-        return reconciler.get()
+        return reconciler
+                .get()
                 .map(Reconciler::recentWorld)
                 .map(this::reportOf)
                 .orElseGet(() -> AgentReportFactory.withoutSwarm(localName, isMaster.getAsBoolean()));

@@ -161,8 +161,8 @@ class InitCommandTest {
 
     @Test
     void warnsThatLoadBalancingWillStop() throws Exception {
-        Path keepalived =
-                Files.writeString(directory.resolve("keepalived.conf"), KEEPALIVED + "virtual_server 10.0.0.70 80 {\n}\n");
+        Path keepalived = Files.writeString(
+                directory.resolve("keepalived.conf"), KEEPALIVED + "virtual_server 10.0.0.70 80 {\n}\n");
 
         assertThat(init(acceptingImport(), keepalived, directory.resolve("holdfast.conf")))
                 .isEqualTo(ExitCode.DONE);

@@ -66,7 +66,8 @@ public final class Bench {
             try {
                 Map<String, Reading> measured = benchmark.measure(contender, plan);
                 readings.put(
-                        contender, contender == Contender.HOLDFAST ? withBaseline(measured, benchmark, plan) : measured);
+                        contender,
+                        contender == Contender.HOLDFAST ? withBaseline(measured, benchmark, plan) : measured);
             } catch (LabException e) {
                 // Carry on, so that one failure does not lose the other results.
                 System.err.println("bench: not measured: " + e.getMessage());
@@ -88,7 +89,8 @@ public final class Bench {
         String home = System.setProperty(HOME, baseline);
         try {
             Map<String, Reading> noted = new HashMap<>(ours);
-            benchmark.measure(Contender.HOLDFAST, plan)
+            benchmark
+                    .measure(Contender.HOLDFAST, plan)
                     .forEach(
                             (key, theirs) -> noted.computeIfPresent(key, (_, reading) -> reading.comparedWith(theirs)));
             return noted;

@@ -60,6 +60,7 @@ record Handover() implements Benchmark {
     }
 
     private static void awaitAnswersOf(Host host, Probe probe) {
-        Await.until("replies from " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
+        Await.until(
+                "replies from " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
     }
 }

@@ -87,7 +87,8 @@ record ManagersLost(int managers, int lost) implements Benchmark {
                 : Reading.of(Percentiles.of(leader, 50), leader).withNote("median");
         return Map.of(
                 "wrongful-forces",
-                        Reading.of(sum(trials.stream().mapToDouble(trial -> Math.max(0, trial.forces() - neededForces()))))
+                        Reading.of(sum(trials.stream()
+                                        .mapToDouble(trial -> Math.max(0, trial.forces() - neededForces()))))
                                 .withNote(watched),
                 "forces", Reading.of(sum(trials.stream().mapToDouble(Trial::forces))),
                 "leader", time,

@@ -54,7 +54,8 @@ record Memory() implements Benchmark {
 
     private static Map<String, Reading> read(long pid, Duration age) {
         return Map.of(
-                "rss", Reading.of(Usage.of(pid).residentBytes() / 1e6).withNote(age.toSeconds() + " s after the start"));
+                "rss",
+                Reading.of(Usage.of(pid).residentBytes() / 1e6).withNote(age.toSeconds() + " s after the start"));
     }
 
     private static AgentProcess firstOfThreeManagers(Lab lab) {

@@ -72,7 +72,8 @@ record Options(Suite suite, boolean quick, Optional<Path> json, List<String> onl
     private static List<String> benchmarks(Suite suite, String text) {
         List<String> wanted = List.of(text.split(",", -1));
         for (String key : wanted) {
-            if (suite.benchmarks().stream().noneMatch(benchmark -> benchmark.key().equals(key))) {
+            if (suite.benchmarks().stream()
+                    .noneMatch(benchmark -> benchmark.key().equals(key))) {
                 throw new IllegalArgumentException("bench " + suite.key() + " has no benchmark '" + key + "'");
             }
         }

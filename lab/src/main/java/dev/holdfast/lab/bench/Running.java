@@ -21,7 +21,8 @@ interface Running extends AutoCloseable {
     /** Returns the CPU time and memory of the process and its descendants. */
     default Usage usage() {
         if (!process().isAlive()) {
-            throw new LabException(process().name() + " has exited: " + process().log());
+            throw new LabException(
+                    process().name() + " has exited: " + process().log());
         }
         return Usage.of(process().pid());
     }

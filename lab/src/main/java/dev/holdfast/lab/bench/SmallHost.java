@@ -73,7 +73,8 @@ record SmallHost() implements Benchmark {
                     "s",
                     share == Share.HALF ? new Goal.MarginOverKeepalived(1) : none));
         }
-        metrics.add(new Metric("boot-messages", "a quarter core, all boot together: notifications", "", new Goal.AtMost(0)));
+        metrics.add(new Metric(
+                "boot-messages", "a quarter core, all boot together: notifications", "", new Goal.AtMost(0)));
         metrics.add(
                 new Metric("boot-moves", "a quarter core, all boot together: extra failovers", "", new Goal.AtMost(0)));
         return metrics;

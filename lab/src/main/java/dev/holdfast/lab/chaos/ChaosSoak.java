@@ -25,7 +25,10 @@ public final class ChaosSoak implements Callable<Integer> {
 
     private static final Duration HOLD_LIMIT = Duration.ofMinutes(30);
 
-    @CommandLine.Option(names = "--episodes", paramLabel = "N", description = "Number of episodes to generate (default: 10)")
+    @CommandLine.Option(
+            names = "--episodes",
+            paramLabel = "N",
+            description = "Number of episodes to generate (default: 10)")
     private int count = 10;
 
     @CommandLine.Option(
@@ -44,10 +47,14 @@ public final class ChaosSoak implements Callable<Integer> {
             description = "Use virtual machines with systemd, the package and the ingress mesh instead of namespaces")
     private boolean machines;
 
-    @CommandLine.Option(names = "--with", description = "Failover tool to test: holdfast, or keepalived for a plain Swarm")
+    @CommandLine.Option(
+            names = "--with",
+            description = "Failover tool to test: holdfast, or keepalived for a plain Swarm")
     private FailoverTool tool = FailoverTool.HOLDFAST;
 
-    @CommandLine.Option(names = "--unpinned", description = "Skip holdfast pin, so that only temporary pins protect Redis")
+    @CommandLine.Option(
+            names = "--unpinned",
+            description = "Skip holdfast pin, so that only temporary pins protect Redis")
     private boolean unpinned;
 
     @CommandLine.Option(

@@ -125,7 +125,8 @@ public record Step(Verb verb, List<String> arguments) {
         }
         throw new IllegalArgumentException(Stream.of(Verb.values())
                 .map(verb -> verb + verb.argumentPattern)
-                .collect(Collectors.joining("\n  ", "'" + text + "' is not a valid step. The accepted patterns are:\n  ", "")));
+                .collect(Collectors.joining(
+                        "\n  ", "'" + text + "' is not a valid step. The accepted patterns are:\n  ", "")));
     }
 
     static String format(List<Step> recipe) {

@@ -136,8 +136,8 @@ final class Story {
                 "Swarm to mark " + owner + " Down",
                 LIMIT,
                 () -> Swarm.nodes(engines.getLast()).stream()
-                        .anyMatch(node -> node.name().equals(owner.name())
-                                && node.state().equals("down")));
+                        .anyMatch(node ->
+                                node.name().equals(owner.name()) && node.state().equals("down")));
         timeline.event("Swarm has marked " + owner
                 + " Down, but postgres is still running there. On reconnection, Swarm alone would start a second task"
                 + " on the same volume.");

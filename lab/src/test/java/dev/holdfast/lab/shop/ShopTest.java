@@ -37,7 +37,8 @@ class ShopTest {
             assertThat(before.lost()).isZero();
 
             engine.docker("service", "scale", "--detach", store.service() + "=0");
-            Await.until("the volume to be removed", LIMIT, () -> engine.dockerSucceeds("volume", "rm", store.service()));
+            Await.until(
+                    "the volume to be removed", LIMIT, () -> engine.dockerSucceeds("volume", "rm", store.service()));
             engine.docker("service", "scale", "--detach", store.service() + "=1");
             assertThat(orders.count(LIMIT).lost()).isPositive().isGreaterThanOrEqualTo(before.acknowledged());
 

@@ -113,8 +113,8 @@ class WeekSoakTest {
         }
         event("deploy with the printed lines", this::deployWithPins);
         Host owner = lab.ownersOf(AgentCluster.VIP).getFirst();
-        softly.assertThatThrownBy(() ->
-                        owner.exec(AgentProcess.executable().toString(), "maintenance", "on", "--run-dir", "run"))
+        softly.assertThatThrownBy(
+                        () -> owner.exec(AgentProcess.executable().toString(), "maintenance", "on", "--run-dir", "run"))
                 .as("maintenance of the proxy's only host")
                 .hasMessageContaining("no-failover-target");
         event("maintenance", () -> maintain(homesOf(Store.POSTGRES).getFirst()));
@@ -170,7 +170,9 @@ class WeekSoakTest {
         awaitFinding("service-not-pinned", false);
         awaitFinding("pin-not-in-stack-file", true);
         Await.holdsFor(
-                "the stores keep running", SETTLE, () -> orders.keySet().stream().allMatch(store -> starts(store) == 1));
+                "the stores keep running",
+                SETTLE,
+                () -> orders.keySet().stream().allMatch(store -> starts(store) == 1));
     }
 
     private void deployWithPins() {

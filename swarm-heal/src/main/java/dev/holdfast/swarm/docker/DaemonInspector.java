@@ -29,7 +29,8 @@ final class DaemonInspector {
         return readRunId(api)
                 .flatMap(runId -> readVersion(api).flatMap(version -> {
                     Optional<String> startError = settingsFile.flatMap(file -> findStartError(file, version));
-                    return checkAgentSurvivesRestart(api).map(obstacle -> new DaemonInfo(runId, startError.or(() -> obstacle)));
+                    return checkAgentSurvivesRestart(api)
+                            .map(obstacle -> new DaemonInfo(runId, startError.or(() -> obstacle)));
                 }));
     }
 

@@ -103,10 +103,12 @@ public final class Journal {
             }
             boolean hasFreeSpace = stateDirectory.reserveSpace(FILE);
             if (!hasFreeSpace) {
-                return new StorageStatus(StorageStatus.State.ON_RESERVE, stateDirectory.pathOf("") + " is on a full disk");
+                return new StorageStatus(
+                        StorageStatus.State.ON_RESERVE, stateDirectory.pathOf("") + " is on a full disk");
             }
             if (writeFailed) {
-                stateDirectory.append(FILE, JournalCodec.encodeNote(clock.now(), "journal", "the journal is writable again"));
+                stateDirectory.append(
+                        FILE, JournalCodec.encodeNote(clock.now(), "journal", "the journal is writable again"));
                 writeFailed = false;
             }
             return StorageStatus.HEALTHY;
@@ -158,7 +160,8 @@ public final class Journal {
         switch (result) {
             case SUCCESS -> LOG.warn("Swarm: Holdfast has finished {}. Result: {}", activity, message);
             case FAILURE -> LOG.error("Swarm: An error occurred while Holdfast was {}: {}", activity, message);
-            default -> LOG.info("Swarm: Holdfast has not finished {}. Result: {} ({})", activity, result.label(), message);
+            default ->
+                LOG.info("Swarm: Holdfast has not finished {}. Result: {} ({})", activity, result.label(), message);
         }
         // The interrupt flag is cleared for the write, because file channels fail on an interrupted thread.
         boolean interrupted = Thread.interrupted();

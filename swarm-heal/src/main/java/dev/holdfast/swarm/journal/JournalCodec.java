@@ -163,8 +163,8 @@ final class JournalCodec {
                 LabeledEnum.parse(Result.class, line.path("result").asText());
         String at = line.path("at").asText();
         try {
-            Operation operation =
-                    StateDirectory.JSON.treeToValue(line.path("call"), action.get().operationType());
+            Operation operation = StateDirectory.JSON.treeToValue(
+                    line.path("call"), action.get().operationType());
             // A line from before the execution has neither "begun" nor "result". Unless a later line with the same ID
             // replaces its entry, the agent stopped during the operation, and the result is unknown.
             return Optional.of(new ActionHistory.Entry(

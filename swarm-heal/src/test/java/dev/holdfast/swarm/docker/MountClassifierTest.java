@@ -147,7 +147,9 @@ class MountClassifierTest {
     void followsSymbolicLinks(@TempDir Path directory) throws IOException {
         Files.createSymbolicLink(directory.resolve("data"), Path.of("/mnt/nas"));
         Files.createSymbolicLink(directory.resolve("loop"), Path.of("loop"));
-        assertThat(MountTable.parse(mountTable).isShared(directory + "/data/db")).isTrue();
-        assertThat(MountTable.parse(mountTable).isShared(directory + "/loop/db")).isFalse();
+        assertThat(MountTable.parse(mountTable).isShared(directory + "/data/db"))
+                .isTrue();
+        assertThat(MountTable.parse(mountTable).isShared(directory + "/loop/db"))
+                .isFalse();
     }
 }

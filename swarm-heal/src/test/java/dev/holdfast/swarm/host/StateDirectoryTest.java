@@ -27,7 +27,8 @@ class StateDirectoryTest {
 
     @Test
     void restoresStateAfterRestart(@TempDir Path directory) throws IOException {
-        ReconcilerFixture fixture = new ReconcilerFixture(StateDirectory.in(directory.resolve("deeper"))).runSeconds(60);
+        ReconcilerFixture fixture =
+                new ReconcilerFixture(StateDirectory.in(directory.resolve("deeper"))).runSeconds(60);
         PersistentState state = fixture.reconciler.world().persistentState();
         assertThat(state.knownManagers().managers()).hasSize(2);
         assertThat(fixture.restart().reconciler.world().persistentState()).isEqualTo(state);

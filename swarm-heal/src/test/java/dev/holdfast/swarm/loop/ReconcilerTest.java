@@ -417,8 +417,8 @@ class ReconcilerTest {
                     ? InvocationHandler.invokeDefault(proxy, method, arguments)
                     : method.invoke(files, arguments);
         };
-        return (StateDirectory)
-                Proxy.newProxyInstance(StateDirectory.class.getClassLoader(), new Class<?>[] {StateDirectory.class}, handler);
+        return (StateDirectory) Proxy.newProxyInstance(
+                StateDirectory.class.getClassLoader(), new Class<?>[] {StateDirectory.class}, handler);
     }
 
     @Test

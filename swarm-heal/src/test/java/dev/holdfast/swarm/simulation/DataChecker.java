@@ -221,7 +221,8 @@ final class DataChecker {
                         Violation.Kind.TWO_WRITERS,
                         "s%d runs twice on %s".formatted(task.service(), host),
                         Exemption.firstOf(
-                                Exemption.STARTED_BY_OTHER_BRANCH.when(isHiddenFromRecoveringManager(old, branch, host)),
+                                Exemption.STARTED_BY_OTHER_BRANCH.when(
+                                        isHiddenFromRecoveringManager(old, branch, host)),
                                 Exemption.SWARM_OVERLAPS.when(!endangeredByAgent
                                         && !hasLongBeenOutdated(old)
                                         && secondsAbleToPause.getOrDefault(new BranchTask(branch, old.id()), 0)
@@ -250,7 +251,8 @@ final class DataChecker {
                 branch.store.tasks().stream().anyMatch(known -> known.id().equals(task.id()) && known.hasRun());
         SimulatedHost recovering = branch.forcedDaemon.get().host;
         boolean watched = recovering.reachesAgentOf(host)
-                && simulation.operationChecker.hasDrained(recovering, task.node().orElseThrow());
+                && simulation.operationChecker.hasDrained(
+                        recovering, task.node().orElseThrow());
         return !startedByThisBranch && !watched;
     }
 
@@ -264,6 +266,7 @@ final class DataChecker {
         return Exemption.firstOf(
                 Exemption.PINS_TOO_SLOW.when(justForced && recovering.has(Fault.Kind.SLOW_DOCKER)),
                 Exemption.CALLS_REFUSED.when(!hadTime && recovering.has(Fault.Kind.CHANGES_REJECTED)),
-                Exemption.RECOVERING_MANAGER_UNAVAILABLE.when(!hadTime && recoveringManagerWasUnavailable.contains(branch)));
+                Exemption.RECOVERING_MANAGER_UNAVAILABLE.when(
+                        !hadTime && recoveringManagerWasUnavailable.contains(branch)));
     }
 }

@@ -333,7 +333,10 @@ final class EndStateChecker {
                     Violation.Kind.UNFINISHED_REPAIR, docker + " has lost its labels", exemptionForLostLabels(host));
         }
         if (node.isDrainedByHoldfast() || node.isPaused()) {
-            addViolation(Violation.Kind.UNFINISHED_REPAIR, docker + " stays drained or paused", Exemption.REPLICAS_WITH_DATA.when(node.isPaused() && isRefusedForReplicas(host)));
+            addViolation(
+                    Violation.Kind.UNFINISHED_REPAIR,
+                    docker + " stays drained or paused",
+                    Exemption.REPLICAS_WITH_DATA.when(node.isPaused() && isRefusedForReplicas(host)));
         }
         if (docker.branch.drainedByOperator.contains(host) && !node.isDrainedByOperator()) {
             addViolation(Violation.Kind.UNFINISHED_REPAIR, docker + " has lost the operator's drain");
@@ -407,7 +410,8 @@ final class EndStateChecker {
                 // Another forced recovery has evicted the node. It is then repaired by a rejoin, which also recreates
                 // its networks.
                 Exemption.FEATURE_DISABLED.when(docker.stuckOutsideRaft && isRejoinDisabled()),
-                Exemption.RECOVERING_MANAGER_UNAVAILABLE.when(missedResultOfItsForce(docker) && reportedUnknownResult.contains(docker.host)),
+                Exemption.RECOVERING_MANAGER_UNAVAILABLE.when(
+                        missedResultOfItsForce(docker) && reportedUnknownResult.contains(docker.host)),
                 Exemption.RESTART_COSTS_QUORUM.when(refusedRestart.contains(docker.host) && voteStillNeeded));
     }
 

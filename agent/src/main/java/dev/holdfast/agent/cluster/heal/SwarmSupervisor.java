@@ -155,8 +155,8 @@ public final class SwarmSupervisor implements AutoCloseable {
 
     /** Returns the running reconciler, or fails the calling command if Swarm support is disabled. */
     public Reconciler requireReconciler() throws ControlException {
-        return reconciler().orElseThrow(
-                        () -> new ControlException("Swarm monitoring is disabled (swarm.enabled is false)"));
+        return reconciler()
+                .orElseThrow(() -> new ControlException("Swarm monitoring is disabled (swarm.enabled is false)"));
     }
 
     /**
@@ -164,8 +164,9 @@ public final class SwarmSupervisor implements AutoCloseable {
      * Returns empty if Swarm support is disabled.
      */
     public Optional<HealerStatus> status() {
-        return reconciler().map(reconciler ->
-                new HealerStatus(reconciler.currentRound(), reconciler.journal().counts(), reconciler.refusalCounts()));
+        return reconciler()
+                .map(reconciler -> new HealerStatus(
+                        reconciler.currentRound(), reconciler.journal().counts(), reconciler.refusalCounts()));
     }
 
     /**
@@ -173,7 +174,8 @@ public final class SwarmSupervisor implements AutoCloseable {
      * has never been in a Swarm.
      */
     public boolean isWithoutDocker() {
-        boolean hasUnusedDefaultSocket = reconciler().map(Reconciler::world)
+        boolean hasUnusedDefaultSocket = reconciler()
+                .map(Reconciler::world)
                 .filter(world -> !world.persistentState().everInSwarm()
                         && world.config().dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST))
                 .isPresent();

@@ -141,7 +141,8 @@ public final class Membership {
      */
     public synchronized MemberList loadFor(ClusterIdentity cluster) {
         if (!loaded) {
-            SavedState state = stateDirectory.get()
+            SavedState state = stateDirectory
+                    .get()
                     .tryLoad(FILE, SavedState.class)
                     .orElse(new SavedState(Set.of(), Set.of(), Set.of(), MemberList.EMPTY));
             loaded = true;

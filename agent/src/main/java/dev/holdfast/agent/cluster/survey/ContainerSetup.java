@@ -127,7 +127,8 @@ public record ContainerSetup(
         if (missing.contains(Capability.NET_RAW)) {
             findings.add(lacks(List.of(Capability.NET_RAW)));
         }
-        directory.filter(isPersistent.negate())
+        directory
+                .filter(isPersistent.negate())
                 .ifPresent(lost -> findings.add(misconfigured(
                         "configuration",
                         "The container lacks -v " + lost + ":" + lost,
@@ -148,7 +149,8 @@ public record ContainerSetup(
         if (!missing.isEmpty()) {
             findings.add(lacks(missing));
         }
-        own.filter(_ -> selfHealing).ifPresent(container -> findings.addAll(checkForSelfHealing(container, host, stateDir)));
+        own.filter(_ -> selfHealing)
+                .ifPresent(container -> findings.addAll(checkForSelfHealing(container, host, stateDir)));
         return findings;
     }
 

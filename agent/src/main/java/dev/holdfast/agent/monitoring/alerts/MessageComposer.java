@@ -87,7 +87,9 @@ final class MessageComposer {
         if (!unsent.isEmpty()) {
             addProblems(unsent, /* hasOwnTitle= */ false);
             return finish(
-                    AlertMessage.Kind.PROBLEM, levelOf(unsent.getFirst().finding()), title + describeRemainingProblems(unsent));
+                    AlertMessage.Kind.PROBLEM,
+                    levelOf(unsent.getFirst().finding()),
+                    title + describeRemainingProblems(unsent));
         }
         addStillOpen();
         if (ended.stream().anyMatch(MessageComposer::isAboutHost)) {

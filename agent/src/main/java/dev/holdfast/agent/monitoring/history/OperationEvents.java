@@ -74,7 +74,8 @@ final class OperationEvents {
                 String pinKey = key + "/" + pin.serviceId();
                 recentKeys.add(pinKey);
                 if (isNew(pinKey, timeline)) {
-                    Description text = Description.of(self, self + " temporarily pinned " + describePins(List.of(pin), " to "))
+                    Description text = Description.of(
+                                    self, self + " temporarily pinned " + describePins(List.of(pin), " to "))
                             .because(Reason.PIN_NEEDED.text());
                     Duration age = world.now().since(entry.endedAt());
                     events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));

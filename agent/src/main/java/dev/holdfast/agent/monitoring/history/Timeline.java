@@ -95,7 +95,8 @@ final class Timeline {
      *     duration is only known while there is at least one
      * @param titles the titles under which it has been shown
      */
-    private record Occurrence(LogEntry start, Set<String> observers, Set<String> continuousObservers, Set<String> titles) {}
+    private record Occurrence(
+            LogEntry start, Set<String> observers, Set<String> continuousObservers, Set<String> titles) {}
 
     private Timeline(List<LogEntry> entries) {
         this.entries = entries;
@@ -250,7 +251,9 @@ final class Timeline {
                     complete = text -> text.and("Its previous run ended uncleanly, as in a power failure or a crash.");
                 }
                 if (!wasStopped || event.phase() == LocalEvent.Phase.BOOT) {
-                    openProblems.values().forEach(open -> open.continuousObservers().remove(entry.host()));
+                    openProblems
+                            .values()
+                            .forEach(open -> open.continuousObservers().remove(entry.host()));
                 }
             }
             case VIP_MOVED -> {

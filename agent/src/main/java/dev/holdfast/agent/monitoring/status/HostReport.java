@@ -74,7 +74,8 @@ public record HostReport(
                 VrrpReport.of(status),
                 status.healing().map(SwarmReport::of),
                 status.healing().map(RepairReport::of),
-                status.healing().flatMap(healing -> ServiceList.of(healing.round().world(), problems)),
+                status.healing()
+                        .flatMap(healing -> ServiceList.of(healing.round().world(), problems)),
                 status.peers(),
                 Optional.of(status.alerts()),
                 status.settings(),

@@ -88,7 +88,8 @@ public record Presence(List<Agent> agents, Instant now) {
      */
     boolean isAbsencePlanned(Agent agent) {
         return agent.isUnreachableBecause(UnreachableReason.MAINTENANCE)
-                || (agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK) && (hasLeader() || !isMajorityMissing()));
+                || (agent.isUnreachableBecause(UnreachableReason.EXPECTED_BACK)
+                        && (hasLeader() || !isMajorityMissing()));
     }
 
     /** Returns a sentence that describes the evidence that a silent host is still alive, or empty if there is none. */

@@ -35,8 +35,7 @@ final class QuorumFindings {
                     Optional.of(hostWithLeader.get().name() + " can reach the leader."));
         }
         if (presence.isIsolated()) {
-            return noLeader.reworded(
-                            Finding.SWARM, host + " has no contact with a Swarm leader", Optional.empty())
+            return noLeader.reworded(Finding.SWARM, host + " has no contact with a Swarm leader", Optional.empty())
                     .failingOn(List.of(host));
         }
         Optional<Agent> responsible = presence.findResponsibleManager();
@@ -50,12 +49,16 @@ final class QuorumFindings {
             remedy.add(Advice.remedy(Reason.POLICY_MANUAL).orElseThrow() + "   # on "
                     + chooseHostToForce(presence).name());
         } else {
-            outlook = responsible.map(agent -> describePlan(agent, presence.now())).orElse("");
-            responsible.filter(agent -> !reportsObstacle(agent))
+            outlook = responsible
+                    .map(agent -> describePlan(agent, presence.now()))
+                    .orElse("");
+            responsible
+                    .filter(agent -> !reportsObstacle(agent))
                     .flatMap(QuorumFindings::remedyOn)
                     .ifPresent(remedy::add);
         }
-        String lostReplicas = responsible.map(QuorumFindings::describeLostReplicas).orElse("");
+        String lostReplicas =
+                responsible.map(QuorumFindings::describeLostReplicas).orElse("");
         return noLeader.reworded(
                         Finding.SWARM,
                         noLeader.title(),
@@ -134,7 +137,8 @@ final class QuorumFindings {
      * to skip the wait for their sake, although every service is still running.
      */
     private static String describeLostReplicas(Agent responsible) {
-        List<String> names = responsible.swarm()
+        List<String> names = responsible
+                .swarm()
                 .flatMap(SwarmReport::services)
                 .map(ServicesReport::degraded)
                 .orElse(List.of());
@@ -156,7 +160,8 @@ final class QuorumFindings {
         }
         return plan.waitingUntil()
                 .filter(_ -> plan.plan().type() == PlanKind.Type.WAIT && !swarm.isUndecided())
-                .map(until -> TextFormat.roughDuration(now.until(until).toSeconds() - responsible.clockSkewSeconds() + 1))
+                .map(until ->
+                        TextFormat.roughDuration(now.until(until).toSeconds() - responsible.clockSkewSeconds() + 1))
                 .map(time -> " Holdfast will wait up to " + time + " more" + describeWait(plan))
                 .orElse("");
     }

@@ -96,7 +96,8 @@ public final class ReportCodec {
             status.path("instances").forEach(instance -> ((ObjectNode) instance).remove(COUNTER_KEYS));
         }
         return new PageJson(
-                cluster.toString(), StateDirectory.checksum(cluster.without("at").toString()));
+                cluster.toString(),
+                StateDirectory.checksum(cluster.without("at").toString()));
     }
 
     private static void truncateArray(ObjectNode status, String key, int maxSize) {

@@ -191,8 +191,8 @@ class ControlServerTest {
      */
     @Test
     void rejectsRunDirTooLongForSocketPath() throws IOException {
-        int spareBytes =
-                MAX_SOCKET_PATH_BYTES - RunDir.controlSocket(directory).toString().length();
+        int spareBytes = MAX_SOCKET_PATH_BYTES
+                - RunDir.controlSocket(directory).toString().length();
         Path longest = directory.resolve("x".repeat(spareBytes - "/".length()));
         try (RunDir locked = RunDir.acquire(longest);
                 var _ = locked.listen(RunDir.controlSocket(longest), _ -> {})) {

@@ -66,7 +66,8 @@ class EnvironmentSettingsTest {
 
     @Test
     void readsSameTokenFromFileAndFromQuotes(@TempDir Path directory) throws IOException {
-        String file = Files.writeString(directory.resolve("token"), TOKEN + "\n").toString();
+        String file =
+                Files.writeString(directory.resolve("token"), TOKEN + "\n").toString();
 
         assertThat(read("HOLDFAST_TOKEN", "", "HOLDFAST_TOKEN_FILE", file).values())
                 .containsEntry(Variable.TOKEN, TOKEN);

@@ -84,7 +84,8 @@ class NewerVersionTest {
                 stateFile(SWARM_HEAL.resolve("memory-initial.json"), PersistentState.class),
                 stateFile(SWARM_HEAL.resolve("join-tokens"), JoinTokens.class),
                 stateFile(
-                        SWARM_HEAL.resolve("kept-specs.json"), Class.forName("dev.holdfast.swarm.sense.SpecArchive$State")),
+                        SWARM_HEAL.resolve("kept-specs.json"),
+                        Class.forName("dev.holdfast.swarm.sense.SpecArchive$State")),
                 new Format(SWARM_HEAL.resolve("heal-journal.jsonl"), journal, json -> readJournal(json, 1)),
                 new Format(SWARM_HEAL.resolve("journal-results.jsonl"), journal, json -> readJournal(json, 1)),
                 new Format(SWARM_HEAL.resolve("journal-notes.jsonl"), journal, json -> readJournal(json, 0)));
@@ -198,7 +199,8 @@ class NewerVersionTest {
 
     @Test
     void skipsOnlyTheJournalLineOfAnUnknownAction() throws IOException {
-        String line = Files.readAllLines(SWARM_HEAL.resolve("heal-journal.jsonl")).getFirst();
+        String line =
+                Files.readAllLines(SWARM_HEAL.resolve("heal-journal.jsonl")).getFirst();
 
         readJournal(((ObjectNode) JsonCodec.parse(line)).put("action", UNKNOWN).put("id", "ff") + "\n" + line, 1);
     }

@@ -421,8 +421,8 @@ public final class ScriptedSwarm {
                 node(id).paused = false;
             }
             case Operation.Pin(var pins) ->
-                pins.forEach(
-                        pin -> service(pin.service()).pinnedTo(pin.host()).withLabel(SwarmService.PIN_LABEL, pin.host()));
+                pins.forEach(pin ->
+                        service(pin.service()).pinnedTo(pin.host()).withLabel(SwarmService.PIN_LABEL, pin.host()));
             case Operation.Unpin(var pins) ->
                 pins.forEach(pin -> service(pin.service()).pinnedTo().labels.remove(SwarmService.PIN_LABEL));
             case Operation.Snapshot _ -> {}

@@ -295,7 +295,9 @@ class ScriptRunnerTest {
             tracer.getOutputStream().flush();
             // Skip the test in containers that forbid ptrace.
             assumeTrue(tracer.getInputStream().read() == Tracer.ATTACHED);
-            assertThat(outcome).as("the tracer attached before the script timed out").isNotDone();
+            assertThat(outcome)
+                    .as("the tracer attached before the script timed out")
+                    .isNotDone();
 
             // The timeout is reported, but run() keeps blocking while the process exists.
             assertThat(outcome.get(20, TimeUnit.SECONDS)).isInstanceOf(ScriptResult.TimedOut.class);

@@ -197,7 +197,9 @@ public record Outage(
     /** Describes for users which services run, which have stopped, and what a forced recovery would stop. */
     public String describe() {
         return describeServices()
-                + (degradedServices.isEmpty() ? "" : "; services with lost replicas: " + Excerpt.join(", ", degradedServices))
+                + (degradedServices.isEmpty()
+                        ? ""
+                        : "; services with lost replicas: " + Excerpt.join(", ", degradedServices))
                 + (unschedulable.isEmpty() ? "" : "; a recovery would not restore " + Excerpt.join(", ", unschedulable))
                 + (nonEssential.isEmpty() ? "" : "; not essential: " + Excerpt.join(", ", nonEssential))
                 + "; a forced recovery would " + describeLocalStops() + "restart Docker on this host";

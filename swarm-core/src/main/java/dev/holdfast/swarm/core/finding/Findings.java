@@ -96,8 +96,8 @@ public final class Findings {
                 "Quorum recovery on " + host + " needs manual intervention",
                 "Holdfast forced a new cluster, but cannot complete the recovery: " + obstacle
                         + ". Overlay networks may not work until Docker is restarted.",
-                "Remove the cause so that Holdfast can continue, or run sudo systemctl restart docker on "
-                        + host + ".");
+                "Remove the cause so that Holdfast can continue, or run sudo systemctl restart docker on " + host
+                        + ".");
     }
 
     private static String describeStall(Round round) {

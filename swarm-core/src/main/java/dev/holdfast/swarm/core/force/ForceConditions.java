@@ -116,7 +116,9 @@ public final class ForceConditions {
     private static String describeEvidence(World world) {
         List<String> parts = new ArrayList<>(List.of(NoQuorumAlive.describeCounts(world)));
         for (Witness witness : world.config().heal().effectiveWitnesses()) {
-            world.result(new Query.ProbeWitness(witness)).map(ForceConditions::describeWitness).ifPresent(parts::add);
+            world.result(new Query.ProbeWitness(witness))
+                    .map(ForceConditions::describeWitness)
+                    .ifPresent(parts::add);
         }
         parts.add(Outage.of(world, world.docker().leaderSeenAt()).describe());
         return String.join("; ", parts);

@@ -50,7 +50,8 @@ final class ForcePlanner {
                 DataSafety.pinsForForce(world),
                 hasUnnamedVolumes);
         RequiredPolicy requiredPolicy = reason == Reason.OPERATOR_REQUEST ? RequiredPolicy.ANY : RequiredPolicy.GUARDED;
-        return new Plan.Act(force, reason, requiredPolicy, evidence + "; the advertise address is " + address.getHostAddress());
+        return new Plan.Act(
+                force, reason, requiredPolicy, evidence + "; the advertise address is " + address.getHostAddress());
     }
 
     private static int ownRaftPort(World world) {

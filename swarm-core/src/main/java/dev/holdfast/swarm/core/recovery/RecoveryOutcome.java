@@ -101,7 +101,9 @@ public sealed interface RecoveryOutcome {
         if (!world.hasLeader()) {
             // A leader that outlasted the latest step means that the current outage is a new one.
             return !hasActivated
-                    && world.docker().leaderSeenAt().isBefore(recovery.lastProgress().plus(Timing.STEP));
+                    && world.docker()
+                            .leaderSeenAt()
+                            .isBefore(recovery.lastProgress().plus(Timing.STEP));
         }
         // Once other managers are back, the restart may be deferred for as long as it would cost the quorum.
         return recovery.phase() != Recovery.Phase.DONE

@@ -216,7 +216,8 @@ public final class RejoinGossipRule implements Rule {
      * matter.
      */
     private static Duration forceAge(AgentReport recoveringManager) {
-        return recoveringManager.healing()
+        return recoveringManager
+                .healing()
                 .forces()
                 .secondsSinceForce()
                 .map(Duration::ofSeconds)

@@ -35,7 +35,8 @@ public final class PlanLog {
     /** Returns a phrase that can follow "Holdfast is" or "Holdfast has finished", such as "restarting Docker". */
     public static String describeActivity(Operation operation) {
         String subject = operation.subject();
-        String nodes = operation.nodeIds().size() == 1 ? "a node" : operation.nodeIds().size() + " nodes";
+        String nodes =
+                operation.nodeIds().size() == 1 ? "a node" : operation.nodeIds().size() + " nodes";
         return switch (operation) {
             case Operation.Force _ -> "forcing a new cluster";
             case Operation.Drain _ -> "draining " + nodes;

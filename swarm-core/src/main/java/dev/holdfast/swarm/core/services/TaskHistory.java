@@ -136,11 +136,12 @@ public final class TaskHistory {
      */
     public boolean wasFailingToStart(Set<String> lostNodes) {
         return slots().stream().anyMatch(slot -> {
-            Optional<SwarmTask> latest = newest(
-                    slot.stream().filter(task -> task.state().compareTo(TaskState.RUNNING) >= 0 && !task.isEvicted()));
+            Optional<SwarmTask> latest = newest(slot.stream()
+                    .filter(task -> task.state().compareTo(TaskState.RUNNING) >= 0 && !task.isEvicted()));
             boolean wasRejected = latest.filter(task -> task.state() == TaskState.REJECTED && task.isOnAnyOf(lostNodes))
                     .isPresent();
-            boolean hasRun = latest.filter(task -> HAS_RUN.contains(task.state())).isPresent();
+            boolean hasRun =
+                    latest.filter(task -> HAS_RUN.contains(task.state())).isPresent();
             boolean wasStarting =
                     slot.stream().anyMatch(task -> task.state() == TaskState.STARTING && task.isOnAnyOf(lostNodes));
             return wasRejected || (wasStarting && !hasRun);

@@ -786,8 +786,7 @@ class AddressPolicyTest {
         "container:holdfast.address, 10.0.0.1, false, VIP_NOT_ALLOWED",
         "container:holdfast.address, 10.0.0.70/24, false, VIP_NOT_ALLOWED"
     })
-    void reportsMisconfiguredLabelWithoutMovingVip(
-            String key, String value, boolean ingress, FindingCode expected) {
+    void reportsMisconfiguredLabelWithoutMovingVip(String key, String value, boolean ingress, FindingCode expected) {
         claimVipOnAllHosts(Kind.SERVICE);
         deployWeb(/* replicas= */ 1, ingress, Map.of(key, value));
         assertThat(runSeconds(WARNING_SECONDS + PROPAGATION_SECONDS)).containsExactly(FIT, FIT, FIT);

@@ -148,7 +148,9 @@ class PinsTest {
                 .poll();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
                 .containsSubsequence("--availability active host3", "--constraint-add node.hostname==host3");
-        assertThat(swarm.pinCandidate().pin()).as("must not offer a pin to the empty volume").isEmpty();
+        assertThat(swarm.pinCandidate().pin())
+                .as("must not offer a pin to the empty volume")
+                .isEmpty();
 
         swarm.constraints.add("node.hostname==host3");
         swarm.removeTasks().poll();

@@ -465,7 +465,10 @@ class NodeReturnTest {
         host.reachableNodes = Set.of("m2", "m3", "m4");
         assignUpdatedTask();
 
-        assertThat(agentReports("db").withNode(4, NodeState.UNKNOWN).runSeconds(10).actionLog())
+        assertThat(agentReports("db")
+                        .withNode(4, NodeState.UNKNOWN)
+                        .runSeconds(10)
+                        .actionLog())
                 .isEmpty();
     }
 
@@ -676,7 +679,8 @@ class NodeReturnTest {
     }
 
     private void returnWithPendingTask() {
-        markDown().tasks
+        markDown()
+                .tasks
                 .add(new TaskBuilder("next", "db")
                         .nodeId(null)
                         .state(TaskState.PENDING)
@@ -719,7 +723,8 @@ class NodeReturnTest {
 
     @Test
     void raisesNoErrorForTaskThatWaitsForItsPredecessor() {
-        markDown().tasks
+        markDown()
+                .tasks
                 .add(new TaskBuilder("next", "db")
                         .nodeId(null)
                         .state(TaskState.PENDING)

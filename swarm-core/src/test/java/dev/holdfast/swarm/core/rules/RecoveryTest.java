@@ -91,7 +91,8 @@ class RecoveryTest {
 
     @ParameterizedTest
     @CsvSource({"first, INCOMPLETE, ''", "forced, SUCCESS, restart-docker"})
-    void infersResultOfInterruptedForceFromGossipNameOnceAllManagersAreBack(String name, Result result, String actions) {
+    void infersResultOfInterruptedForceFromGossipNameOnceAllManagersAreBack(
+            String name, Result result, String actions) {
         host.recordForce(Result.UNKNOWN, Duration.ZERO).builder.restartAgent();
         host.gossipName = name;
 
@@ -400,7 +401,8 @@ class RecoveryTest {
         host.runSeconds(1).builder.advanceClock(Duration.ofMinutes(27));
 
         host.gossipPeers = Set.of("10.0.0.1", "10.0.0.3");
-        host.builder.receiveReports(recoveringManager.forcedSecondsAgo(forceAgeSeconds).build());
+        host.builder.receiveReports(
+                recoveringManager.forcedSecondsAgo(forceAgeSeconds).build());
 
         assertThat(host.runSeconds(5).plan(Rules.REJOIN_GOSSIP)).isEqualTo(expectedPlan);
     }

@@ -233,7 +233,8 @@ class StartServiceRuleTest {
         "FAILED, 1, -60, 0",
         "FAILED, 1, 200, 0"
     })
-    void startsServiceThatSwarmStoppedRestartingDuringRecovery(TaskState state, int slot, int secondsAfterForce, int starts) {
+    void startsServiceThatSwarmStoppedRestartingDuringRecovery(
+            TaskState state, int slot, int secondsAfterForce, int starts) {
         host.force();
         host.tasks.set(
                 0,
