@@ -508,7 +508,7 @@ public final class Agent {
      * no host takes over.
      */
     public synchronized void stop() {
-        LOG.info("Leaving");
+        LOG.info("Stopping Holdfast");
         stopClusterWork();
         handOverAndStopVrrp();
         history.close();
@@ -529,7 +529,7 @@ public final class Agent {
         if (stateLock != null) {
             releaseLock(stateLock);
         }
-        LOG.info("Gone");
+        LOG.info("Holdfast has stopped");
     }
 
     /**

@@ -135,7 +135,7 @@ class HandoverTest {
 
         master.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         master.process().signal("TERM");
-        master.process().awaitLine("Leaving", LIMIT);
+        master.process().awaitLine("Stopping Holdfast", LIMIT);
         assertThat(a.holds(Router.VIP)).isTrue();
         master.process().signal("KILL");
 
@@ -150,7 +150,7 @@ class HandoverTest {
 
         master.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         master.process().signal("TERM");
-        master.process().awaitLine("Leaving", LIMIT);
+        master.process().awaitLine("Stopping Holdfast", LIMIT);
         master.process().signal("TERM");
 
         assertThat(master.process().awaitExit(LIMIT)).isZero();

@@ -227,7 +227,8 @@ class ReleaseTest {
                 .contains("unpacking of archive failed");
 
         lab.awaitSoleOwner(host.host(), Router.VIP, SOON);
-        assertThat(on(host, "journalctl --unit holdfast")).containsSubsequence("Gone", "Starting holdfast ");
+        assertThat(on(host, "journalctl --unit holdfast"))
+                .containsSubsequence("Holdfast has stopped", "Starting holdfast ");
     }
 
     @Test

@@ -107,7 +107,7 @@ public final class SystemdWatchdog implements AutoCloseable {
     }
 
     private void sendStatusIfChanged() {
-        String currentStatus = stopping ? "leaving" : status.get();
+        String currentStatus = stopping ? "stopping" : status.get();
         if (!currentStatus.equals(lastStatus)) {
             lastStatus = currentStatus;
             notifier.notifyStatus(currentStatus);

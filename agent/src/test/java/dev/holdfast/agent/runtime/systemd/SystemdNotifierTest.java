@@ -166,7 +166,7 @@ class SystemdNotifierTest {
                 // While stopping, keep-alives resume although the agent is still unhealthy.
                 watchdog.onStopping();
                 socket.next("STOPPING=1"::equals);
-                socket.next("STATUS=leaving"::equals);
+                socket.next("STATUS=stopping"::equals);
                 assertThat(socket.next()).isEqualTo("WATCHDOG=1");
             }
         }
