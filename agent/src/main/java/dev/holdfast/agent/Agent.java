@@ -130,7 +130,11 @@ public final class Agent {
     /** How long all hooks together may run when the agent stops. */
     private static final Duration STOP_HOOKS_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The number of simulated failovers that gives the JIT compiler time to finish compiling the failover code. */
+    /**
+     * The number of simulated failovers ("rehearsals") in a warm-up that has to finish before VRRP starts. {@link
+     * VrrpEngine#REHEARSALS_TO_COMPILE} of them make the JIT compiler start on the failover code, and the rest give it
+     * time to finish.
+     */
     private static final int FULL_WARM_UP_ITERATIONS = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
 
     /** How long a non-urgent warm-up is postponed, so that a slow host can first connect to the other agents. */
@@ -177,7 +181,10 @@ public final class Agent {
     private final AtomicLong reloads = new AtomicLong();
     private final AtomicLong reloadsRefused = new AtomicLong();
     private volatile HoldfastConfig config;
-    /** The path and warnings of the file in use, and the error of a reload that could not be applied. */
+    /**
+     * The path and warnings of the configuration file in use. After a reload that could not be applied, it also holds
+     * the location of the error, which in that case is just the path of the file.
+     */
     private volatile AgentStatus.Configuration configStatus =
             new AgentStatus.Configuration("", List.of(), Optional.empty());
     /** The result of {@link #startHostChecks}. Each reload replaces the future, so a slow earlier run has no effect. */
@@ -224,7 +231,7 @@ public final class Agent {
         this.swarm = new SwarmSupervisor(
                 stateDir,
                 mastership,
-                new HealEventForwarder(swarmSnapshots, this::onAddressesAssessed, this::onActionEnded),
+                new HealEventForwarder(swarmSnapshots, this::applyVipAssessments, this::onActionEnded),
                 timers::recordDockerRequest,
                 this::otherAgents,
                 this::competingMasters,
@@ -328,12 +335,19 @@ public final class Agent {
         configWatcher.start(scheduler, Path.of(loaded.positions().file()), this::hasHighAdvertRate);
     }
 
-    /** Returns whether advertisements are so frequent that interpreted code or garbage collection could delay them. */
+    /**
+     * Returns whether the instances send so many advertisements per second that interpreted code or a garbage
+     * collection could delay them. If so, the agent warms up before it starts VRRP, and reduces its background work.
+     */
     private boolean hasHighAdvertRate() {
         return config.vrrp().isBusy();
     }
 
-    /** Starts the VRRP instances and their trackers, and warms up the failover code. */
+    /**
+     * Starts the VRRP instances and their trackers (health checks). It also warms up the JVM: {@link
+     * VrrpEngineApi#rehearse} simulates failovers, so that the first real one runs code that is already loaded and
+     * compiled.
+     */
     private void startVrrp() {
         applyRealTime(config.vrrp().realTime());
         // At high advertisement rates, interpreted code misses its deadlines, so the warm-up has to finish first.
@@ -347,10 +361,10 @@ public final class Agent {
             // Without a warm-up, a failover takes a few milliseconds longer. That matters only if an advertisement
             // interval is below one second. Otherwise, postpone the warm-up so that the agent can connect to its peers
             // first.
-            boolean fast = config.vrrp().specs().stream()
+            boolean subSecondInterval = config.vrrp().specs().stream()
                     .anyMatch(spec -> spec.advertInterval().toSeconds() == 0);
             CompletableFuture.delayedExecutor(
-                            fast ? 0 : WARM_UP_DELAY.toSeconds(),
+                            subSecondInterval ? 0 : WARM_UP_DELAY.toSeconds(),
                             TimeUnit.SECONDS,
                             Thread.ofPlatform().daemon().name("rehearsal")::start)
                     .execute(() -> engine.rehearse(VrrpEngine.REHEARSALS_TO_COMPILE));
@@ -692,6 +706,7 @@ public final class Agent {
                 current.file(), warnings, configWatcher.fault().or(current::reloadError), container.findings());
     }
 
+    /** Returns the hosts whose absence is planned, for example because they are in maintenance mode. */
     private PlannedWork plannedWork() {
         return PlannedWork.of(
                 maintenance.isOn(),
@@ -742,13 +757,18 @@ public final class Agent {
         stateMayHaveChanged();
     }
 
+    /** Returns the UDP port of the Swarm's overlay networks, if a service is known to use such a network. */
     private Optional<Integer> overlayPort() {
         return swarm.reconciler()
-                .flatMap(healer -> healer.world().addressTracking().overlayPort());
+                .flatMap(reconciler -> reconciler.world().addressTracking().overlayPort());
     }
 
-    /** Updates the service VIPs, and publishes the reconciler's report to the other agents. */
-    private void onAddressesAssessed(AddressTracking latest) {
+    /**
+     * Applies the reconciler's latest assessment of how well this host can serve each VIP. The assessments adjust the
+     * VRRP priorities, so that a VIP moves to a host where its service works. In return, the reconciler is told of
+     * changed VRRP states. The other agents get a report, so that they can compare themselves with this host.
+     */
+    private void applyVipAssessments(AddressTracking latest) {
         serviceAddresses
                 .update(latest)
                 .ifPresent(observation -> swarm.reconciler().ifPresent(reconciler -> reconciler.submit(observation)));
@@ -759,12 +779,16 @@ public final class Agent {
         timers.recordAction(entry.action(), entry.result(), entry.endedAt().since(entry.startedAt()));
     }
 
+    /** Passes the priority that the trackers have computed for an instance to the VRRP engine, and logs it. */
     private void onPriorityChanged(String instance, EffectivePriority priority) {
         CompletableFuture<Void> _ = engine.track(instance, priority);
         priorityChanges.update(config.vrrp(), instance, priority.priority());
         stateMayHaveChanged();
     }
 
+    /**
+     * Refreshes everything that displays the VRRP states: the state file, systemd's status line and the status page.
+     */
     private void stateMayHaveChanged() {
         StateFile file = stateFile;
         if (file != null) {

@@ -106,6 +106,7 @@ final class VrrpEventDispatcher implements EngineListener {
                 System.nanoTime()));
     }
 
+    /** Returns the failing health checks of an instance, with which the history explains why its VIPs have moved. */
     private List<String> describeFailingTrackers(String instance, TransitionReason reason) {
         if (ServiceRouters.isServiceRouter(instance) && reason == TransitionReason.TRACKER_FAILED) {
             return List.of("the service is not ready on that host");

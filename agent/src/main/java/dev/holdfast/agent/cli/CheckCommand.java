@@ -30,6 +30,7 @@ import picocli.CommandLine.ParseResult;
  */
 record CheckCommand(Output output) implements Subcommand {
     private static final String STRICT = "--strict";
+    /** The findings which mean that the running cluster might not survive the failure of a host. */
     private static final Set<FindingCode> REDUNDANCY_RISKS = Set.of(
             FindingCode.NO_FAULT_TOLERANCE,
             FindingCode.NO_FAILOVER_TARGET,

@@ -136,6 +136,8 @@ record DoctorCommand(Output output) implements Subcommand {
         }
         result.untestedTraffic()
                 .forEach(check -> text.append("Not tested: ").append(check).append('\n'));
+        // If a host can connect to this one but not the other way around, a firewall is the likely cause, so the
+        // commands are printed even without --verbose.
         boolean portBlocked = cluster.filter(ClusterReport::hasOneWayHost).isPresent();
         if (!result.firewallCommands().isEmpty() && !verbose && !portBlocked) {
             text.append("If you suspect a firewall, add --verbose to print"

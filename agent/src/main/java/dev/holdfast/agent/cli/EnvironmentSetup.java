@@ -95,6 +95,8 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
             if (policy.isPresent()) {
                 writePolicy(policy.get(), draft);
             }
+            // The ID that was copied from the cluster or the previous file may differ from the one that the variables
+            // yield. A new host with the same variables would then choose the wrong ID if no MASTER is running.
             findRouter(draft.check().config(), vip)
                     .map(InstanceSpec::virtualRouterId)
                     .filter(actual -> actual != id)
@@ -159,6 +161,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
         InterfaceInfo nic = wizard(settings, host).chooseInterface(vip);
         int priority =
                 settings.get(Variable.PRIORITY, InitDefaults::parsePriority).orElseGet(() -> choosePriority(nic, vip));
+        // The previous file's VRRP instance for this VIP. It is ignored if the VIP's prefix length has changed.
         Optional<InstanceSpec> previousRouter = previous.flatMap(config -> findRouter(config, vip.address()))
                 .filter(router ->
                         router.addresses().stream().anyMatch(own -> own.prefixLength() == vip.prefixLength()));
@@ -175,6 +178,8 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
         try {
             location = wizard(settings, host).chooseVip(/* force= */ false);
         } catch (InitRefusedException e) {
+            // These two refusals mean that a Holdfast cluster seems to own the VIP, so this host joins it (case 2). Any
+            // other refusal is a real error.
             if (e.refusal() != InitRefusal.CLUSTER_RUNS && e.refusal() != InitRefusal.ADVERTS_SIGNED) {
                 throw e;
             }
@@ -209,6 +214,12 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                         .formatted(router.name(), nic.name(), priority, id);
     }
 
+    /**
+     * Creates the wizard of {@code holdfast init} without prompts, and passes it the VIP and interface variables as
+     * command-line options.
+     *
+     * @param more additional command-line options
+     */
     private InitWizard wizard(EnvironmentSettings settings, HostSurvey host, String... more) {
         List<String> options = new ArrayList<>(List.of(more));
         options.add("--yes");
@@ -245,8 +256,9 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
     }
 
     /**
-     * Fails if an unrelated router already uses the virtual router ID. Choosing a free ID automatically would be
-     * unsafe, because another host might see different routers and choose a different ID.
+     * Fails if an unrelated router already uses the virtual router ID. While no MASTER owns the VIP, every
+     * advertisement on the network is from an unrelated router. Choosing a free ID automatically would be unsafe,
+     * because another host might see different routers and choose a different ID.
      */
     private static void requireUnused(int id, InitWizard.VipLocation location) throws InitRefusedException {
         for (ObservedAdvert advert : location.adverts()) {

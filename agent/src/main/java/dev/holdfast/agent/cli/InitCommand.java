@@ -338,6 +338,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
     }
 
+    /** Prints any problems with the setup of this host's Swarm. */
     private void adviseOnSwarm() {
         output.err().print(TextFormat.findings(HostSurvey.inspectSwarm(dockerHost())));
     }

@@ -29,7 +29,10 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
         return adaptingCommands(Printable.writer(out));
     }
 
-    /** Returns a writer that passes each {@code println} through {@link HostCommands}. */
+    /**
+     * Returns a writer whose {@code println} rewrites suggested shell commands with {@link HostCommands}, so that they
+     * also work on a host that runs Holdfast as a container.
+     */
     static PrintWriter adaptingCommands(PrintWriter writer) {
         return new PrintWriter(writer) {
             @Override

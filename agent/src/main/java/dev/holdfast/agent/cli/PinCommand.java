@@ -24,7 +24,13 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** Implements {@code holdfast pin}, which constrains services to the hosts that have their data. */
+/**
+ * Implements {@code holdfast pin}, which constrains services to the hosts that have their data.
+ *
+ * <p>A service is <em>at risk</em> if it has data on a local disk, and Swarm could start it on another host. The agent
+ * classifies each service as a {@link PinCandidate}. This class selects among them, asks for confirmation, and has the
+ * agent add the constraints.
+ */
 record PinCommand(Output output) implements Subcommand {
     /** Allows for several Docker requests by the agent, each of which can take 20 s during a leader election. */
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -76,7 +82,8 @@ record PinCommand(Output output) implements Subcommand {
         List<PinCandidate> services =
                 agent.send("pin-list", PinHandler.ListResponse.class).services();
         List<PinCandidate> selected = names.isEmpty() ? selectAll(services) : selectNamed(names, services);
-        List<PinCandidate> unsaved =
+        // The next "docker stack deploy" would remove the pins of these services, and also those added below.
+        List<PinCandidate> missingFromStackFile =
                 new ArrayList<>(filter(services, service -> service.status() == Status.NOT_IN_STACK_FILE));
         ExitCode result = ExitCode.DONE;
         if (!selected.isEmpty()) {
@@ -86,13 +93,13 @@ record PinCommand(Output output) implements Subcommand {
             } else if (parsed.hasMatchedOption("--yes")
                     || output.terminal().confirm("Pin " + names(selected) + "?", /* defaultAnswer= */ false)) {
                 List<PinCandidate> pinned = pin(selected, agent);
-                unsaved.addAll(pinned);
+                missingFromStackFile.addAll(pinned);
                 result = pinned.equals(selected) ? ExitCode.DONE : ExitCode.FAILED;
             } else {
                 return output.reportFailure("nothing was pinned; answer yes at the prompt, or use --yes");
             }
         }
-        printStackFileLines(unsaved);
+        printStackFileLines(missingFromStackFile);
         return result;
     }
 

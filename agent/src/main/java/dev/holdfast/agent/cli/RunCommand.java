@@ -59,6 +59,12 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
         }
     }
 
+    /**
+     * Prints any problems with the options that the agent's container was started with, and returns whether the agent
+     * may start.
+     *
+     * @param hasFile true if the agent is configured by a file, and false if by environment variables
+     */
     private boolean checkContainer(ParseResult parsed, boolean hasFile, Path stateDir) throws ConfigException {
         // Load the configuration here only if it is a regular file. A pipe can be read only once, and the agent still
         // needs it.

@@ -155,8 +155,9 @@ public final class ControlCommands {
     }
 
     /**
-     * Predicts the effects of losing the hosts, networks or witnesses in {@code lost}. The prediction queries the
-     * reconciler of each agent: directly on this host, and over the peer channel on the others.
+     * Predicts the effects of losing the hosts, networks or witnesses in the comma-separated list {@code lost}. The
+     * prediction asks each agent's {@link Reconciler}, the control loop of self-healing, what it would do. This host's
+     * is called directly, and the others are reached over the network.
      */
     private static WhatIf whatIf(
             String lost, ClusterMonitor monitor, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)

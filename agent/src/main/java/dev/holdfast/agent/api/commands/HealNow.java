@@ -75,6 +75,7 @@ public final class HealNow {
     public record Outcome(Result result, boolean networkWorks, String detail) {
         static Outcome healAndWait(HealRequests requests) {
             HealRequests.Outcome outcome = requests.heal();
+            // Without an entry in the action history, no forced recovery was started, and the plan says why.
             if (outcome.entry().isEmpty()) {
                 return new Outcome(
                         Result.CANCELLED,

@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the control commands behind {@code holdfast pin}. They run in the agent because only its {@link TaskMap}
- * knows whether Swarm has moved a service already.
+ * Handles the control commands behind {@code holdfast pin}, which adds a placement constraint that keeps a service on
+ * the host with its data. The commands run in the agent, because only its {@link TaskMap}, the record of where each
+ * service has run, shows whether Swarm has already moved a service away from its data.
  */
 public record PinHandler(SwarmSupervisor swarm) {
     private static final Logger LOG = LoggerFactory.getLogger(PinHandler.class);
@@ -47,6 +48,8 @@ public record PinHandler(SwarmSupervisor swarm) {
     }
 
     private static List<PinCandidate> list(Reconciler reconciler) throws ControlException {
+        // Each query also updates reconciler.world(), the agent's view of the Swarm, which is why some of the results
+        // are not used directly.
         reconciler.query(new Query.PollDocker());
         requireLeader(reconciler.world().docker().snapshot().orElseThrow().state());
         reconciler.query(new Query.ListTaskContainers());

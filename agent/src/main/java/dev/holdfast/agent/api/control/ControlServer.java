@@ -207,6 +207,7 @@ public final class ControlServer implements AutoCloseable {
                     var _ = client.writeAndFlush(Unpooled.wrappedBuffer(reply.get()))
                             .addListener(ChannelFutureListener.CLOSE);
                 } finally {
+                    // The command has ended, so limit the time that the client may take to read the response.
                     client.eventLoop().execute(() -> deadline.start(clientTimeout));
                 }
             });

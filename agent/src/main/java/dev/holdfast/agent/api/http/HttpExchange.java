@@ -146,6 +146,7 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     void stream(HttpRequest request, String contentType, Runnable body) {
         HttpResponse head = new DefaultHttpResponse(
                 HttpVersion.HTTP_1_1, HttpResponseStatus.OK, headers.set("Content-Type", contentType));
+        // HTTP/1.0 has no chunked encoding. For such a client, closing the connection ends the body.
         boolean isHttp11 = request.protocolVersion().minorVersion() > 0;
         HttpUtil.setTransferEncodingChunked(head, isHttp11);
         var _ = client.write(head);

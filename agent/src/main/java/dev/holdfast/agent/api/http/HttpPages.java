@@ -93,6 +93,8 @@ public final class HttpPages implements Pages {
     @Override
     public Page cluster() {
         try {
+            // Accept any version of the status page's feed. This waits only if the feed has been idle, and must first
+            // poll the other hosts.
             return statusFeed
                     .next(Feed.BEFORE_FIRST_VERSION, ClusterStatusCollector.TIMEOUT.multipliedBy(2))
                     .map(version -> json(version.json()))

@@ -100,6 +100,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
         }
     }
 
+    /** Returns whether to keep polling. Makes the feed idle if it is closed, or if no client has asked for a while. */
     private synchronized boolean isPolling() {
         polling &= !closed && System.nanoTime() - activeUntilNanos <= 0;
         return polling;
@@ -107,6 +108,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
 
     private void poll() {
         if (isPolling()) {
+            // If this host's event loop does not respond, publish a report that lists this host without a status.
             ClusterReport report = reports.get()
                     .orElseGet(() -> ClusterReport.of(List.of(Agent.local(Optional.empty())), Instant.now()));
             List<Event> events = history.get();
@@ -123,6 +125,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
         return isNew;
     }
 
+    /** Publishes a new version and wakes the waiting clients, unless only the timestamp has changed. */
     private synchronized void publishIfChanged(ReportCodec.PageJson page) {
         if (!page.checksum().equals(latestChecksum)) {
             latestChecksum = page.checksum();

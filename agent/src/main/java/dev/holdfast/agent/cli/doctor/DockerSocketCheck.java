@@ -34,17 +34,18 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
     private static final Duration WRITE_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
     /**
-     * Runs the check.
+     * Runs the check, unless Swarm support is disabled.
      *
+     * @param isAgentRunning whether a Holdfast agent is running on this host
      * @param policy the policy that is in effect on this host
      */
-    void run(boolean agentRuns, HealMode policy) {
+    void run(boolean isAgentRunning, HealMode policy) {
         if (!config.swarm().enabled()) {
             return;
         }
         Path socket = Path.of(config.swarm().dockerHost().getPath());
         progress.accept("Docker");
-        if (agentRuns && Files.exists(socket) && !Files.isWritable(socket)) {
+        if (isAgentRunning && Files.exists(socket) && !Files.isWritable(socket)) {
             // This user lacks access to the socket, but the running agent may well have it.
             return;
         }
@@ -80,6 +81,7 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
         }
     }
 
+    /** Reports a socket that accepts connections but rejects changes, as a read-only socket proxy does. */
     private List<Finding> checkWrites(Path socket, HealMode policy) {
         DockerWriteCheck check =
                 new DockerWriteCheck(new DockerConnection(config.swarm().dockerHost()), WRITE_CHECK_TIMEOUT);

@@ -131,15 +131,18 @@ public final class Doctor {
         checkFilePermissions(file);
 
         checkConfigWarnings(loaded);
-        if (cluster.isEmpty()) {
-            // Skip this check while an agent is running. It evidently has the capabilities, even if this user does not.
+        // The cluster's status comes from the local agent, so it is present only if that agent is running.
+        boolean isAgentRunning = cluster.isPresent();
+        if (!isAgentRunning) {
+            // These checks are skipped for a running agent, which evidently has the privileges that it needs, even if
+            // the user of this command does not.
             checkCapabilities();
             ContainerSetup.inspect(config.swarm().dockerHost())
                     .ifPresent(container -> results.addCheck(
                             container.checkAccess(config.node(), config.swarm().enabled())));
         }
         DockerSocketCheck docker = new DockerSocketCheck(config, results, progress);
-        docker.run(/* agentRuns= */ cluster.isPresent(), effectivePolicy(cluster));
+        docker.run(isAgentRunning, effectivePolicy(cluster));
         new NetworkChecks(config, fix, host, results, progress).run();
         List<String> untestedTraffic;
         if (cluster.isPresent()) {

@@ -34,13 +34,23 @@ final class FirewallAdvice {
 
     private final Function<String, String> commandOutput;
 
-    /** Creates an instance that inspects the firewall through a function from a command line to its output. */
+    /**
+     * Creates the advice for this host.
+     *
+     * @param commandOutput runs a command such as {@code nft list chains} and returns its output, or an empty string if
+     *     the command fails
+     */
     FirewallAdvice(Function<String, String> commandOutput) {
         this.commandOutput = commandOutput;
     }
 
+    /**
+     * Describes the lost packet. The finding includes a firewall command only if this host's firewall is the suspect,
+     * because the other host's firewall cannot be inspected from here.
+     */
     Finding toFinding(FirewallProbes.LostPacket lost) {
         String packets = lost.traffic().describe() + " from " + lost.from();
+        // Losing only large packets on the way points to an MTU mismatch rather than to a firewall.
         if (lost.traffic().large() && !lost.droppedBySender()) {
             return new Finding(
                     FindingCode.LARGE_PACKETS_LOST,
@@ -103,6 +113,7 @@ final class FirewallAdvice {
                 continue;
             }
             String chain = table + " " + match.group("chain");
+            // A table for this IP family that neither firewalld nor Docker manages.
             boolean isCustomTable = table.matches("(inet|" + family + ") (?!firewalld|docker)[\\w.-]+");
             boolean isInboundChain = match.group("hook").matches("input|prerouting");
             // iptables keeps its chains in nftables too, such as "ip filter INPUT". The caller covers those.

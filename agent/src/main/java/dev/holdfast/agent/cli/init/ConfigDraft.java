@@ -101,6 +101,10 @@ public final class ConfigDraft implements AutoCloseable {
         return withoutUnwrittenFiles(checked.warningsOnThisHost());
     }
 
+    /**
+     * Removes the warnings that {@link #commit} will resolve, because it creates the secret file and makes both files
+     * readable only by their owner.
+     */
     private static List<ConfigWarning> withoutUnwrittenFiles(List<ConfigWarning> warnings) {
         return warnings.stream()
                 .filter(warning -> !warning.hasKeySuffix("peers.secret.file"))

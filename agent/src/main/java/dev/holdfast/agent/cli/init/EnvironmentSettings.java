@@ -101,12 +101,14 @@ public record EnvironmentSettings(Map<Variable, String> values) {
         return new EnvironmentSettings(values);
     }
 
+    /** Rejects an unknown variable whose name starts with {@code HOLDFAST_} or a misspelling of that prefix. */
     private static void rejectIfMistyped(String name) {
         int split = Math.min(name.length(), PREFIX.length());
         boolean meantForUs =
                 Suggestions.closest(name.substring(0, split), List.of(PREFIX)).isPresent();
         if (meantForUs && !names().contains(name) && !OTHER_VARIABLES.contains(name)) {
-            // If the user forgot the "=", the name includes the value, which may be a secret. Print only its start.
+            // If the user forgot the "=", the name includes the value, which may be a secret. So cut the name off at
+            // the first character that is not a letter or an underscore, or else after 32 characters.
             throw new IllegalArgumentException("unknown variable "
                     + name.replaceFirst("(?s)([^A-Za-z_]|(?<=.{32}).).*", "...")
                     + "; supported variables (each also with the suffix " + FILE_SUFFIX + "): "

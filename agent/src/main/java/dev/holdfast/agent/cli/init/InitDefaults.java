@@ -137,6 +137,8 @@ public final class InitDefaults {
      * apart, so that the failover timers of their hosts do not expire at the same moment.
      */
     public static int priorityOf(IpAddress own) {
+        // Each address is 10 priorities below the previous one, wrapping around within the 253 values from 254 down to
+        // 2. Because 10 and 253 have no common factor, every value is used before any repeats.
         return MAX_PRIORITY - Math.floorMod(own.low(), MAX_PRIORITY - 1) * PRIORITY_STEP % (MAX_PRIORITY - 1);
     }
 

@@ -120,7 +120,11 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
         return hasSameName ? spec.interfaceName() : candidate.name();
     }
 
-    /** Returns a reinstalled host's previous priority, or for a new host a priority below all others. */
+    /**
+     * Returns a reinstalled host's previous priority, or for a new host a priority below all others.
+     *
+     * @param reserved the priorities that the configuration file assigns to hosts by name
+     */
     private int choosePriority(String name, List<Integer> reserved) {
         List<Integer> usedPriorities = new ArrayList<>(reserved);
         for (Member member : members.members()) {

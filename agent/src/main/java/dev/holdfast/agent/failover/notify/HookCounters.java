@@ -61,7 +61,12 @@ public final class HookCounters {
         dropped.merge(instance, 1L, Long::sum);
     }
 
-    /** Clears the failures of a hook directory that could be listed again, and of the programs no longer in it. */
+    /**
+     * Clears the failures that are obsolete after a hook directory has been listed successfully: an earlier failure to
+     * list it, and the failures of programs that are no longer in it.
+     *
+     * @param programs the programs that the directory contains now
+     */
     void forgetRemovedPrograms(String instance, Path directory, List<Path> programs) {
         failing.keySet()
                 .removeIf(key -> key.instance().equals(instance)

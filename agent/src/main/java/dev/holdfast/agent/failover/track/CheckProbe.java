@@ -28,8 +28,9 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Checks a service by TCP, HTTP or DNS. The timeout covers everything from the DNS lookup to the last byte of the response.
- * The probe reports a result by then, but the next check starts only after this one has ended.
+ * Checks a service by TCP, HTTP or DNS. The timeout covers everything from the DNS lookup to the last byte of the
+ * response. When the timeout expires, the probe reports a failure at once, but still waits for the attempt to end, so
+ * that hung attempts do not pile up.
  */
 record CheckProbe(CheckConfig config) implements Probe.Configured {
     /** A health endpoint returns a small response, so anything larger indicates the wrong service. */
@@ -68,6 +69,7 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
         return resolved;
     }
 
+    /** Checks that a TCP port is open. {@link HalfOpenSocket} keeps the service from noticing the connection. */
     private static ProbeResult connect(InetSocketAddress resolved) throws IOException {
         // No timeout is needed, because interrupting a virtual thread at the deadline closes its socket.
         HalfOpenSocket.connect(resolved, Duration.ZERO).close();

@@ -91,6 +91,7 @@ record FileProbe(FileConfig config) implements Probe.Configured {
             return new TrackerState(name, 0, tracked.reverse(), value == 0);
         }
         long product = (long) value * tracked.weight() * (tracked.reverse() ? -1 : 1);
+        // Limit the product to -254..253. The lowest value stands for a fault.
         int clamped = Math.clamp(product, FAULT_THRESHOLD, -FAULT_THRESHOLD - 1);
         if (clamped == FAULT_THRESHOLD) {
             // A tracker with weight 0 that is down causes a fault.

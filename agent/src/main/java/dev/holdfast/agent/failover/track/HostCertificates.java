@@ -37,6 +37,7 @@ public final class HostCertificates {
 
     /** Returns trust managers for the host's bundle, which is read again only after it has changed. */
     public static synchronized TrustManager[] trustManagers() throws IOException, GeneralSecurityException {
+        // The sum of the modification times changes when either bundle does. A missing file counts as 0.
         long version = BUNDLES.stream()
                 .mapToLong(bundle -> bundle.toFile().lastModified())
                 .sum();

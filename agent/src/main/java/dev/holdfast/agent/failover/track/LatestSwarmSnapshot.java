@@ -8,8 +8,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the reconciler's latest Swarm snapshot to each {@link SwarmProbe}, so that the probes need not poll Docker
- * themselves. This class is thread-safe.
+ * Passes the latest snapshot of the Swarm from the reconciler to each {@link SwarmProbe}. The reconciler, the control
+ * loop of self-healing, polls Docker anyway, so the probes need not do so themselves. This class is thread-safe.
  */
 public final class LatestSwarmSnapshot {
     private final BooleanSupplier othersLeadOrCanHeal;

@@ -57,6 +57,7 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
             onResult.accept(ProbeResult.of(false, "cannot read /proc: " + e.getMessage()));
             return;
         }
+        // As in keepalived, "quorum" is the required number of processes. It is unrelated to the Swarm's quorum.
         boolean passed = count >= config.quorum() && count <= config.quorumMax().orElse(Integer.MAX_VALUE);
         onResult.accept(
                 ProbeResult.of(passed, count + " running" + (passed ? "" : ", expected: " + describeExpectedCount())));

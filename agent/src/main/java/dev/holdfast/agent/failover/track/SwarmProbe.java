@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether the local Swarm node is healthy enough to own a VIP. It evaluates the snapshots that the reconciler
- * takes, instead of polling Docker itself. A check has one of four outcomes:
+ * Checks whether the local Swarm node is healthy enough to own a VIP. It does not poll Docker itself, but evaluates the
+ * snapshots taken by the reconciler, the control loop of self-healing. A check has one of four outcomes:
  *
  * <ul>
  *   <li>Healthy.
@@ -158,7 +158,8 @@ final class SwarmProbe implements Probe {
         Optional<InetAddress> nodeAddress = snapshot.nodeIp();
         // A manager whose address has changed is a worker for some time before it rejoins.
         boolean affectedState = snapshot.state() == SwarmState.NO_LEADER || snapshot.state() == SwarmState.WORKER;
-        // If the node address is a VIP, a host in FAULT would never get it back.
+        // Skip a node whose Swarm address is a VIP. It lacks that address whenever it is not MASTER, and in FAULT it
+        // would never get the address back.
         if (!affectedState || nodeAddress.isEmpty() || vips.contains(nodeAddress.get())) {
             return Optional.empty();
         }

@@ -23,7 +23,7 @@ public record TrackerEffect(TrackerStatus tracker, int weight, int points, boole
         return new TrackerEffect(tracker, tracked.weight(), state.contribution(), state.isFault());
     }
 
-    /** Converts the status for the priority calculation. */
+    /** Combines a tracker's status with the weight that an instance gives it, as input for the priority calculation. */
     static TrackerState state(TrackerReference tracked, TrackerStatus tracker) {
         String name = tracker.kind().label() + " " + tracked.name();
         return tracker.kind() == TrackerKind.FILE

@@ -69,6 +69,10 @@ public final class Trackers implements AutoCloseable {
     /** The script, check, file and process probes that the configuration defines, whether used or not. */
     private Map<TrackerId, Probe> configuredProbes = Map.of();
 
+    /**
+     * How well this host's containers can serve each instance's VIPs, by instance name. Any value but {@code FIT} keeps
+     * the instance from preempting, and {@code OUTDONE} (another host would do better) also lowers its priority.
+     */
     private Map<String, AddressTracking.Fitness> fitness = Map.of();
     private boolean maintenance;
     private boolean closed;
@@ -300,6 +304,7 @@ public final class Trackers implements AutoCloseable {
         return new TrackerState(name, weight, /* reverse= */ false, /* up= */ false);
     }
 
+    /** Keeps a new instance from preempting until its trackers have all run, or until the timeout has passed. */
     private void startFirstResultsTimer(String instance) {
         awaitingFirstResults.add(instance);
         Thread.ofVirtual().name("first-results").start(() -> {

@@ -42,6 +42,7 @@ public final class ArpProbes {
         return probeOrWarn(host, () -> {
             // Without a route there is no source address, but the host may still be in a local subnet.
             IpAddress source = ip(route.map(LocalAddresses.Source::address).orElse(host));
+            // Look up the routers' MAC addresses first, so that the probe below can ignore replies from them.
             Set<Long> routerMacs = DefaultGateway.ipv4Routers().stream()
                     .filter(router -> !router.equals(host))
                     .limit(MAX_ROUTERS)

@@ -47,7 +47,13 @@ public final class ServiceRouters {
         return name.startsWith(NAME_PREFIX);
     }
 
-    /** Returns the service routers. A VIP is skipped if another instance already uses it or its router ID. */
+    /**
+     * Returns a service router for each allowed VIP. A VIP is skipped if another instance already uses it or its router
+     * ID, or if no configured instance has its IP family.
+     *
+     * @param configured the instances in the configuration file
+     * @param allowed the VIPs that were permitted with {@code holdfast address allow}
+     */
     public static List<InstanceSpec> of(List<InstanceSpec> configured, List<AllowedAddress> allowed) {
         List<InstanceSpec> instances = new ArrayList<>(configured);
         for (AllowedAddress entry : allowed) {

@@ -29,7 +29,10 @@ public interface VrrpEngineApi {
     CompletableFuture<Optional<String>> realTime(boolean enabled);
 
     /**
-     * Applies a configuration. New instances named in {@code tracked} do not preempt until {@link #track} allows it.
+     * Applies a configuration.
+     *
+     * @param tracked the names of the instances that have health checks; if such an instance is new, it does not
+     *     preempt a MASTER until {@link #track} allows it
      */
     CompletableFuture<Void> apply(EngineSpec spec, Set<String> tracked);
 
@@ -51,7 +54,7 @@ public interface VrrpEngineApi {
     /** Lets an instance preempt again after {@link #handOver}. */
     CompletableFuture<Void> standForElection(String instance);
 
-    /** Warms up the JVM with dummy takeovers, so that a real one runs compiled code. */
+    /** Warms up the JVM by simulating this many failovers, so that a real one runs compiled code. */
     void rehearse(int takeOvers);
 
     /** Hands over all VIPs, and then stops. */

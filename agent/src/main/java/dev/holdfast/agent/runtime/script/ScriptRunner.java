@@ -175,14 +175,17 @@ public final class ScriptRunner {
     private static List<String> prepare(
             Command command, Optional<String> user, ScriptWritePolicy writers, boolean mayForce)
             throws IOException, UnsafeException {
-        // Review the script at each run, because it can change without a reload.
-        Optional<String> force =
+        // Search the script for a command that forces a new Swarm cluster, which would compete with Holdfast's own
+        // quorum recovery. The search is repeated before every run, because the script can be edited after the
+        // configuration was loaded. The result is the location of that command, usually FILE:LINE.
+        Optional<String> forceLocation =
                 mayForce ? Optional.empty() : ScriptAnalysis.of(command).findForce();
-        if (force.isPresent()) {
-            throw new UnsafeException("not run: " + force.get()
+        if (forceLocation.isPresent()) {
+            throw new UnsafeException("not run: " + forceLocation.get()
                     + " forces a new Swarm cluster, but Holdfast handles quorum recovery itself [script-not-run]");
         }
         User runAs = resolveUser(user);
+        // Anyone who can modify a script that runs as root can become root, so check who has write access.
         if (runAs.isRoot() && writers != ScriptWritePolicy.EVERYBODY) {
             Optional<UnsafeScriptPath> violation =
                     UnsafeScriptPath.find(command).filter(path -> !writers.permits(path.writers()));
@@ -230,7 +233,11 @@ public final class ScriptRunner {
         return NameService.find(name.get()).orElseThrow(() -> new IOException("its user does not exist on this host"));
     }
 
-    /** Prefixes the command with the util-linux tools that set its session, OOM score, file limit and user. */
+    /**
+     * Prefixes the command with util-linux tools, each of which changes one property of the process and then executes
+     * the next. {@code setsid} starts a new process group, {@code choom} removes the protection from the OOM killer,
+     * {@code prlimit} restores the original open-file limit, and {@code setpriv} switches to the user.
+     */
     private static List<String> commandLine(Command command, User runAs, Optional<String> setsid) throws IOException {
         if (!Files.exists(command.program())) {
             throw new IOException(command.publicName() + " does not exist");

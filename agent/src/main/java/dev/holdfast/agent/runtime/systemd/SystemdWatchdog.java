@@ -85,7 +85,7 @@ public final class SystemdWatchdog implements AutoCloseable {
             }
             sendStatusIfChanged();
             try {
-                sleepUntilWokenOr(nextKeepAlive);
+                sleepUntilDeadlineOrWakeUp(nextKeepAlive);
             } catch (InterruptedException e) {
                 return;
             }
@@ -98,7 +98,8 @@ public final class SystemdWatchdog implements AutoCloseable {
         }
     }
 
-    private void sleepUntilWokenOr(long deadlineNanos) throws InterruptedException {
+    /** Sleeps until {@link System#nanoTime} reaches the deadline, or until another thread releases {@link #wakeUps}. */
+    private void sleepUntilDeadlineOrWakeUp(long deadlineNanos) throws InterruptedException {
         boolean woken = wakeUps.tryAcquire(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
         if (woken) {
             // One pass of the loop serves all wake-ups so far.

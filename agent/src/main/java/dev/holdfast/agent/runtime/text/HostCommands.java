@@ -19,8 +19,9 @@ public final class HostCommands {
     private static final String CONFIG_MOUNT = "-v /etc/holdfast:/etc/holdfast";
 
     /**
-     * Matches the word "holdfast" as a command. It does not match in a path, in a command that has already been
-     * rewritten, or as the prefix of an error message.
+     * Matches the word "holdfast" as a command. The lookbehind excludes paths, and commands that have already been
+     * rewritten, such as {@code docker exec -it holdfast holdfast status}. The lookahead excludes the prefix of an
+     * error message, such as "holdfast init: ".
      */
     private static final String PROGRAM = "(?<![-/.]|holdfast |--rm )(?!^holdfast[a-z ]*: )holdfast";
 

@@ -64,6 +64,7 @@ public final class JsonCodec {
             .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
             .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
             .addModule(new Jdk8Module())
+            // An unknown enum constant, sent by a newer version, is read as the default given for its enum.
             .addModule(new EnumDefaults(VrrpState.FAULT, TrackerKind.CHECK, RiseFall.State.UNKNOWN))
             .addModule(convert(Instant.class, String.class, Instant::toString, JsonCodec::parseInstant))
             .addModule(convert(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis))
@@ -160,8 +161,9 @@ public final class JsonCodec {
     }
 
     /**
-     * The JSON form of a {@link Finding}, as documented for users. {@code folded} lists the keys of those effects that
-     * are collapsed by default, because they add nothing to their root cause.
+     * The JSON form of a {@link Finding}, as documented for users. {@code effects} are the other findings that this one
+     * has caused. {@code folded} lists the keys of the effects that are collapsed by default, because they tell the
+     * operator nothing more than their cause does.
      */
     record Problem(
             String code,

@@ -31,7 +31,10 @@ public final class TextFormat {
         return format(findings, (_, _) -> true);
     }
 
-    /** Like {@link #findings}, but collapses the effects that add nothing to their root cause into a count. */
+    /**
+     * Like {@link #findings}, but only counts those resulting findings ("effects") that tell the operator nothing more
+     * than their cause does.
+     */
     public static String foldedFindings(List<Finding> findings) {
         return format(findings, Finding::leavesVisible);
     }
