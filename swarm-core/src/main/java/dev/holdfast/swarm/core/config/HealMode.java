@@ -5,8 +5,9 @@ import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Optional;
 
 /**
- * The setting {@code swarm.heal.policy}, which decides what the agent may do without an operator's request. The gate
- * enforces it by comparing it with the {@code RequiredPolicy} of each proposed action.
+ * The setting {@code swarm.heal.policy}, which decides what the agent may do without an operator's request. Each
+ * proposed action states the {@code RequiredPolicy} that it needs. The {@link dev.holdfast.swarm.core.gate.Gate}, which
+ * runs the safety checks before every action, blocks the action if this setting does not meet that requirement.
  */
 public enum HealMode implements LabeledEnum {
     /** Starts no repair, and only reports what {@link #GUARDED} would have done. */

@@ -22,7 +22,10 @@ public final class ForceAttempts {
 
     private ForceAttempts() {}
 
-    /** Counts the forced recoveries backwards from now, up to the first gap of at least {@link #COOLDOWN}. */
+    /**
+     * Counts the recent forced recoveries, going back from now until there is a gap of at least {@link #COOLDOWN}
+     * without one.
+     */
     public static int countConsecutive(World world) {
         int count = 0;
         Timestamp next = world.now();

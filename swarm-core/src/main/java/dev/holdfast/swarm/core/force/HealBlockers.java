@@ -68,8 +68,8 @@ public final class HealBlockers {
             return mayStillEnd ? Optional.empty() : Optional.of(refusal.reason());
         }
         for (Plan blocker : findForRunningManager(world)) {
-            // An unreachable witness (by default the gateway) means that no host on this side of the network may
-            // recover the Swarm.
+            // An unreachable witness (by default the gateway) is no reason to delegate, because no other host on this
+            // side of the network may recover the Swarm either.
             if (blocker.reason() != Reason.WITNESS_UNREACHABLE) {
                 return Optional.of(blocker.reason());
             }

@@ -29,9 +29,10 @@ import java.util.stream.Stream;
  *   <li>The MASTER shows the delegate's reply as its own plan ({@link #planFromReply}).
  * </ol>
  *
- * <p>A survivor is a manager that still runs, but has no leader. A substitute is the delegate of a MASTER that cannot
- * recover the Swarm. Under the policies {@code observe} and {@code manual}, an agent neither delegates nor accepts a
- * request.
+ * <p>A <em>survivor</em> is a manager that still runs, but has no leader. A <em>delegate</em> is any agent that is
+ * asked to recover the Swarm. It is either a survivor with newer Raft state, or a <em>substitute</em>, which stands in
+ * for a MASTER that cannot recover the Swarm at all. Under the policies {@code observe} and {@code manual}, an agent
+ * neither delegates nor accepts a request.
  */
 public final class HealerSelection {
 
@@ -47,8 +48,8 @@ public final class HealerSelection {
     private HealerSelection() {}
 
     /**
-     * Returns since when this host has been responsible for the recovery, as MASTER or as a MASTER's delegate. Returns
-     * empty if it is not responsible.
+     * Returns when this host became responsible for the recovery, as MASTER or as a MASTER's delegate. Returns empty if
+     * it is not responsible.
      */
     public static Optional<Timestamp> responsibleSince(World world) {
         if (world.responsibilities().isMaster()
@@ -59,8 +60,7 @@ public final class HealerSelection {
     }
 
     /**
-     * Returns since when a MASTER has been asking this host to recover the Swarm, or empty if there is no request to
-     * follow.
+     * Returns when a MASTER began to ask this host to recover the Swarm, or empty if there is no request to follow.
      */
     private static Optional<Timestamp> delegateSince(World world) {
         // With several VIPs, one MASTER may delegate to this host while another MASTER performs the recovery itself.
@@ -118,6 +118,7 @@ public final class HealerSelection {
         // After its own forced recovery, this node can appear as a worker or be down, and still come up as leader.
         boolean mayHaveForced =
                 world.history().announcedAction(world.now()).isPresent() || ForceAttempts.countConsecutive(world) > 0;
+        // No substitute is needed if a leader exists or may be about to, or if another MASTER can do the recovery.
         if (mayHaveForced || others.stream().anyMatch(other -> isHealer(other) || other.seesLeader())) {
             return Optional.empty();
         }

@@ -71,7 +71,7 @@ final class HoldElapsed implements OverridableCondition {
         return Timestamp.later(start, lastForce.orElse(start));
     }
 
-    /** Returns since when Docker has been without a leader and this host has been responsible for the recovery. */
+    /** Returns when Docker lost its leader, or when this host became responsible for the recovery if that was later. */
     private static Timestamp holdStartByDocker(Timed<DockerState.PollResult> poll, World world) {
         Timestamp lastPossibleLeader = world.transientState().leaderWait().since();
         Timestamp leaderlessSince = Timestamp.later(poll.unchangedSince(), lastPossibleLeader);
@@ -81,8 +81,8 @@ final class HoldElapsed implements OverridableCondition {
 
     /**
      * Returns the start of the hold according to the probes of the managers' Raft ports, which detect a loss sooner
-     * than Docker does. Returns empty until all other survivors report the loss, because one of them may have a newer
-     * Raft state.
+     * than Docker does. Returns empty until the agents of all managers that are still reachable report that they have
+     * no leader, because one of them may have a newer Raft state.
      */
     private static Optional<Timestamp> holdStartByProbes(World world) {
         List<Manager> otherManagers = world.membership().others();
@@ -106,7 +106,8 @@ final class HoldElapsed implements OverridableCondition {
 
     /** Returns when this host became responsible if that was well after the loss, or else the time of the loss. */
     private static Timestamp restartOnLateTakeover(Timestamp quorumLostAt, boolean onlySurvivor, World world) {
-        // A MASTER's recovery request restarts the hold only if the MASTER could still choose another survivor.
+        // If no other manager is left, only becoming MASTER restarts the hold. A MASTER's request to recover the Swarm
+        // does not, because that MASTER has no other manager to choose.
         Optional<Timestamp> responsibleSince =
                 onlySurvivor ? world.responsibilities().masterSince() : HealerSelection.responsibleSince(world);
         // The loss itself moves the VIP. Only a later move shows that the network has changed again.

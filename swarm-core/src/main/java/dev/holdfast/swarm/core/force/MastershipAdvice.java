@@ -32,6 +32,7 @@ public final class MastershipAdvice {
         if (others.stream().anyMatch(AgentReport::seesLeader)) {
             return true;
         }
+        // Nobody has a leader, so look for another MASTER whose manager is still running.
         return !world.responsibilities().isMaster()
                 && others.stream()
                         .filter(AgentReport::runsWithoutLeader)

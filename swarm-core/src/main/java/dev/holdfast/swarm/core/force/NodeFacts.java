@@ -78,7 +78,8 @@ record NodeFacts(
         long missingRaftEntries =
                 world.docker().is(SwarmState.NO_LEADER) ? raftState.countMissingEntries(local.lastIndex()) : 0;
         boolean hasRaftLog = local.lastIndex() > 0;
-        // An inactive node without Raft data has left the Swarm on purpose.
+        // A node counts as stuck once its state has not changed for a while. An inactive node counts at once if it
+        // still has Raft data, and never otherwise, because it has then left the Swarm on purpose.
         boolean seemsStuck =
                 world.docker().is(SwarmState.INACTIVE) ? hasRaftLog : poll.wasUnchangedFor(FORCE_SETTLE_TIME);
         boolean forceFailed = hasLastForceFailed(world) && seemsStuck;

@@ -7,7 +7,8 @@ import java.util.Optional;
 
 /**
  * Refuses a forced recovery if the Raft log on disk is older than what this agent has already seen, as after a restore
- * from a backup. The command would discard the later changes, which another manager may still have.
+ * from a backup. Forcing a new cluster from that log would discard all changes made since the backup, although another
+ * manager may still have them.
  */
 final class NotRestoredFromBackup implements OverridableCondition {
 

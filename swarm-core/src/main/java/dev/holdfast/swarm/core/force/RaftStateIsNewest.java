@@ -16,8 +16,8 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * Allows a forced recovery only on the survivor with the newest Raft state. A forced recovery makes the local state the
- * cluster's state, and Docker discards all changes that only other managers have.
+ * Allows a forced recovery only on the surviving manager with the newest Raft state. A forced recovery makes the local
+ * state the cluster's state, and Docker discards all changes that only other managers have.
  *
  * <p>States are compared by {@link StateVersion}: first by epoch, which each forced recovery increments, and then by
  * Raft index. There are three objections, in this order:
@@ -87,6 +87,8 @@ final class RaftStateIsNewest implements OverridableCondition {
         if (canHeal || report.stateVersion().epoch() > own.epoch()) {
             return Standing.SHOULD_HEAL;
         }
+        // The host has a greater index, but cannot recover the Swarm. That matters only if its agent still reports, its
+        // manager is broken or has no leader, and the greater index is real.
         boolean isBlocked = isFresh && (report.isOutOfOrder() || report.runsWithoutLeader());
         return isBlocked && !onlySeemsNewer(report, world) ? Standing.NEEDS_REPAIR : Standing.NO_OBSTACLE;
     }
@@ -121,6 +123,7 @@ final class RaftStateIsNewest implements OverridableCondition {
         // The other node has been leaderless or down for this long. The value comes from a peer, so it is clamped.
         Duration timeInState = Duration.ofMillis(Math.clamp(other.swarm().stateMillis(), 0, Integer.MAX_VALUE));
         Timestamp otherStoppedAt = world.now().minus(timeInState);
+        // If both nodes lost the leader at about the same time, they have received the same changes.
         boolean lostLeaderTogether = world.transientState().leaderWait().hadLeader()
                 && world.docker().leaderSeenAt().isYoungerThan(LeaderWait.MAX_DETECTION_SKEW, otherStoppedAt);
         // A former leader's log proves nothing, because it may end with entries that were never replicated.

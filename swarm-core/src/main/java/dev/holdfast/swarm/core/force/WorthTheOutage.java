@@ -14,8 +14,9 @@ import java.util.Optional;
  * Delays a forced recovery that would cost more than it gains, because a forced recovery stops every service container
  * on this host for half a minute.
  *
- * <p>The condition waits up to {@code swarm.heal.patience} in two cases: a host that was stopped on purpose may
- * return, or services are running and no stopped service needs a leader.
+ * <p>The condition waits up to {@code swarm.heal.patience} in two cases. The first is that a host was stopped on
+ * purpose, and so will probably return. The second is that the recovery would interrupt running services without
+ * bringing back any service that is down.
  */
 final class WorthTheOutage implements OverridableCondition {
 

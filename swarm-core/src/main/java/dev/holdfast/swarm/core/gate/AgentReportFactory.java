@@ -94,6 +94,7 @@ public final class AgentReportFactory {
                         .lostManagers()
                         .forceReport(world, Recovery.of(world).isPresent()),
                 NodeHolds.clearedForRestart(world),
+                // needsRestart: ask to be drained only if nothing else keeps this host from restarting Docker.
                 RejoinGossipRule.needsDrain(world) && Gate.isReadyForClearance(Rules.REJOIN_GOSSIP, world));
     }
 

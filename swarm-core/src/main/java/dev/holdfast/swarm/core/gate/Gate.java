@@ -73,7 +73,10 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         DATA,
         /** No other host is executing a cluster-wide action. */
         TURN,
-        /** The policy allows the action. Checked late, so that "would act" means that the action is safe. */
+        /**
+         * The policy allows the action. This is checked late, so that {@link Plan.WouldAct} is reported only for an
+         * action that is otherwise safe.
+         */
         POLICY,
         /** The peers whose cooperation the action needs have agreed. */
         CONSENT
@@ -159,8 +162,8 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     }
 
     /**
-     * Returns whether the rule proposes an action that is only waiting for another agent's clearance, or for pins that
-     * the other agent can add.
+     * Returns whether the rule proposes an action that is only waiting for another agent's approval (see
+     * {@link Rule#awaitClearance}), or for pins that the other agent can add.
      */
     static boolean isReadyForClearance(Rule rule, World world) {
         return world.docker().isFresh(world.now()) && BEFORE_CONSENT.decide(rule, world) instanceof Plan.Act;
@@ -251,6 +254,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         return Optional.empty();
     }
 
+    /** Refuses a demotion, or an action that takes this manager offline, if the other votes are not a majority. */
     private static Optional<Plan> checkRemainingVotes(Plan.Act proposal, World world) {
         List<Manager> managers = world.managers();
         // A sole manager is exempt, because it could otherwise never restart, and it elects itself afterwards.
@@ -319,8 +323,8 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
 
     /**
      * Refuses while an agent that may belong to a manager sends reports that this version cannot decode. Such a report
-     * might announce a leader or an action. It also lacks the node's address, so any agent may be a manager's unless
-     * the agents of all managers have been identified.
+     * might announce a leader or an action. An undecodable report does not reveal the sender's node, so the sender is
+     * assumed to be a manager unless every manager is known to have another agent.
      */
     private static Optional<Plan> checkReadable(World world) {
         boolean allManagersIdentified = Manager.endpoints(world.membership().others())
@@ -332,6 +336,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                 .map(report -> new Plan.Refuse(Reason.AGENT_INCOMPATIBLE, report.agent()));
     }
 
+    /** Returns a wait for the contender, which ends at once if this host has the smaller node ID. */
     private static Plan waitFor(AgentReport contender, World world) {
         boolean contenderHasPriority = SwarmNode.ID_ORDER.compare(contender.nodeId(), world.nodeId()) < 0;
         Timestamp until = contenderHasPriority ? world.now().plus(FINAL_CHECK_MAX_AGE) : world.now();

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  *
  * @param routers the VIPs that the host knows
  * @param claims the VIPs that the host's containers claim by label
- * @param paths the ports that the agents probe, as this host last learned them
+ * @param paths the ports that the agents probe, according to the latest list that this host has obtained
  * @param updatingPorts the ports that an update is taking out of service; known only with a Swarm leader
  * @param portProbes the results of this host's probes of ports
  * @param overlayProbes the results of this host's tests of the overlay, by the name of the other agent
@@ -151,9 +151,9 @@ public record AddressReport(
      * The ports through which traffic reaches the Swarm's services, and which the agents therefore probe. Only a
      * manager with a leader can list them, so the agents pass them on to each other.
      *
-     * @param ports the TCP ports by which the hosts are compared
-     * @param meshPorts the compared ports that use the ingress routing mesh, plus the lowest ingress port, which
-     *     represents all others
+     * @param ports the published TCP ports whose reachability decides which host should own a VIP
+     * @param meshPorts those of {@code ports} that use the ingress routing mesh, plus the lowest ingress port as a
+     *     sample of all other ingress ports
      * @param overlayPort the UDP port of the overlay networks; empty if no service uses one
      */
     public record ClientPaths(List<Integer> ports, List<Integer> meshPorts, Optional<Integer> overlayPort) {

@@ -62,12 +62,15 @@ public record AgentReport(
     }
 
     /**
-     * The task containers on the agent's host. The components are limited, so that a report fits into one message.
+     * The task containers on the agent's host. The constructor caps the size of each collection, so that a report fits
+     * into one message.
      *
-     * @param runningServices the IDs of the services that have a container on the host; not reported by a manager that
-     *     sees a leader and that Holdfast has not drained, or if there are too many
+     * @param runningServices the IDs of the services that have a container on the host. A manager with a leader omits
+     *     them, because Swarm's task list has the same information, unless Holdfast has drained its node. They are also
+     *     omitted if there are more than {@link #MAX_SERVICES}
      * @param dataLocations where the containers store their data, by service ID, if that is known
-     * @param sharedVolumes the services of which two containers are using, or have recently used, the same local data
+     * @param sharedVolumes the cases, current or recent, in which two containers of one service used the same local
+     *     data at the same time
      */
     public record Containers(
             Optional<Set<String>> runningServices,
@@ -111,8 +114,9 @@ public record AgentReport(
      * The state of self-healing on the agent.
      *
      * @param policy the agent's policy, which can differ from host to host
-     * @param intent the action that the agent is running on the cluster or has just run, for which other agents wait
-     * @param blocker the reason, if any, why the agent could not heal now
+     * @param intent the cluster-wide action that the agent is running or has just run. The other agents postpone their
+     *     own cluster-wide actions meanwhile
+     * @param blocker the reason, if any, why the agent would be unable to recover a lost quorum
      * @param foreignForce the last known forced recovery that was not performed by an agent
      * @param forces the agent's own last forced recovery, and any forced recovery that superseded its Raft state
      * @param clearedForRestart the IDs of the nodes that this manager has paused or drained for a restart of Docker,
@@ -138,7 +142,7 @@ public record AgentReport(
                 /* needsRestart= */ false);
     }
 
-    /** Returns the substitute for a report that cannot be decoded. It only shows that the agent is alive. */
+    /** Returns the placeholder for a report that cannot be decoded. It only shows that the agent is alive. */
     public static AgentReport notUnderstood(String agent) {
         Healing blocked = new Healing(
                 HealMode.GUARDED,

@@ -39,7 +39,10 @@ public record AllowedAddress(String address, int routerId, long generation) {
         return routerId > other.routerId ? this : other;
     }
 
-    /** Lowers a forged generation so that it can be incremented again. The VIP stays allowed or revoked. */
+    /**
+     * Caps the generation. Someone with a leaked cluster token could have set it to the maximum, after which the entry
+     * could never be changed again. The VIP stays allowed or revoked.
+     */
     AllowedAddress withCappedGeneration() {
         long cap = isAllowed() ? GENERATION_CAP : GENERATION_CAP + 1;
         return new AllowedAddress(address, routerId, Math.min(generation, cap));

@@ -97,7 +97,7 @@ public record MemberList(
     /**
      * Rebuilds the list after a cluster token (the agents' shared secret) was retired, keeping the named members, the
      * VIPs and the settings. A holder of the old token could have frozen an entry with the maximum generation, so the
-     * members' generations restart, and other implausible generations are lowered.
+     * members' generations restart, and implausibly high generations of VIPs and settings are lowered.
      *
      * @param epochMillis the current time; a setting keeps its generation unless that lies in the future
      */
@@ -123,9 +123,9 @@ public record MemberList(
     /**
      * Returns what a host keeps when its token is replaced in a single step: the VIPs and the settings.
      *
-     * <p>The settings' generations shrink from milliseconds to seconds. That preserves their order across hosts and
-     * keeps them above the initial values, which have generation 0. But any setting made under the new token wins,
-     * even over one that was forged with a leaked token.
+     * <p>A setting's generation is normally the time of the change in milliseconds. Dividing it by 1000 ensures that
+     * any change made under the new token wins, even over a setting that was forged with a leaked token. The old
+     * settings keep their order across hosts, and still win over the initial values, which have generation 0.
      */
     public MemberList carryOver(long epochMillis) {
         MemberList reset = resetTo(Set.of(), epochMillis);

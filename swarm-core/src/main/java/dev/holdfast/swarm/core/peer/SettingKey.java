@@ -4,17 +4,21 @@ import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.List;
 
 /**
- * The settings that {@code holdfast set} can change for the whole cluster. Every host with the cluster token can
- * change them, so for security none may ever name a command or a file.
+ * The settings that {@code holdfast set} can change for the whole cluster. Every host with the cluster token can change
+ * them, so no setting here may ever name a command or a file. Otherwise, the token would allow running code on all
+ * hosts.
  */
 public enum SettingKey implements LabeledEnum {
     POLICY("swarm.heal.policy"),
     WITNESSES("swarm.heal.witnesses"),
     ALERTS("alerts.url"),
-    /** A setting of a newer version, which this one ignores. */
+    /**
+     * Stands for any key that was added in a newer Holdfast release and received from a host that runs it.
+     * {@link MemberList} drops such settings.
+     */
     UNKNOWN("");
 
-    /** The settings that this version has. */
+    /** All keys except {@link #UNKNOWN}. */
     public static final List<SettingKey> KNOWN = List.of(POLICY, WITNESSES, ALERTS);
 
     private final String path;

@@ -16,8 +16,8 @@ import java.util.Set;
 /**
  * An {@link Action} with its arguments, as proposed by a rule and run by the executor.
  *
- * <p>An operation is written to the journal before it runs. It therefore also carries whatever the later steps
- * of its procedure need after a crash, and it must never contain a secret.
+ * <p>An operation is written to the journal, the agent's on-disk log of its actions, before it runs. It therefore also
+ * carries whatever the later steps of its procedure need after a crash, and it must never contain a secret.
  */
 public sealed interface Operation {
 

@@ -6,9 +6,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The decision of a rule or of the gate: act, wait, refuse, or do nothing. Every plan has a {@link Reason},
- * which appears in the status, the log and the metrics. A plan is never final, because each reconciliation round
- * decides again.
+ * A decision to act, wait, refuse, or do nothing. A rule proposes a plan, and the
+ * {@link dev.holdfast.swarm.core.gate.Gate}, which applies the safety checks, either passes it on or replaces it. Every
+ * plan has a {@link Reason}, which appears in the status, the log and the metrics. A plan is never final, because each
+ * reconciliation round decides again.
  */
 public sealed interface Plan {
 

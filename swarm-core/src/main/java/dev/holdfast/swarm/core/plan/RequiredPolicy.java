@@ -3,9 +3,9 @@ package dev.holdfast.swarm.core.plan;
 import dev.holdfast.swarm.core.config.HealMode;
 
 /**
- * The policy under which a proposed action may run. Every {@link Plan.Act} states one, and the gate enforces it. It
- * belongs to the proposal rather than to the {@link Action}, because the same action can start a repair in one rule
- * and finish a recovery in another.
+ * The policy under which a proposed action may run. Every {@link Plan.Act} states one, and the
+ * {@link dev.holdfast.swarm.core.gate.Gate} enforces it. It belongs to the proposal rather than to the {@link Action},
+ * because the same action can start a repair in one rule and finish a recovery in another.
  */
 public enum RequiredPolicy {
     /**

@@ -8,7 +8,10 @@ public enum Result implements LabeledEnum {
     RUNNING,
     SUCCESS,
     FAILURE,
-    /** The operation was not executed, typically because the final check right before it failed. */
+    /**
+     * The operation was not executed, typically because the safety checks failed when they were repeated right before
+     * it.
+     */
     CANCELLED,
     /** The agent stopped during the operation, and Docker's state has not shown whether it took effect. */
     UNKNOWN,

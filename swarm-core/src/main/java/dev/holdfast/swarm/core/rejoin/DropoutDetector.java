@@ -39,7 +39,7 @@ import java.util.Optional;
  *
  * @param snapshot the latest state of the local Docker daemon
  * @param leaderReports the reports of the agents that have a leader of this cluster
- * @param agentsToAsk the agents that represent a leader other than this node's, highest epoch first
+ * @param agentsToAsk one agent for each leader other than this node's, highest epoch first
  */
 record DropoutDetector(
         World world, SwarmSnapshot snapshot, LeaderReports leaderReports, List<AgentReport> agentsToAsk) {
@@ -60,6 +60,10 @@ record DropoutDetector(
         }
     }
 
+    /**
+     * Creates a detector. It has agents to ask only if this node is or was a manager, and a peer reports a leader that
+     * this node does not follow.
+     */
     static DropoutDetector of(World world, SwarmSnapshot snapshot) {
         NodeRoles roles = world.persistentState().nodeRoles();
         boolean mayHaveDroppedOut = switch (snapshot.state()) {

@@ -17,6 +17,7 @@ import java.util.Optional;
  *     that run on a leader come first
  */
 record LeaderReports(List<AgentReport> reports) {
+    /** Collects the reports for the cluster that {@code own}, this host's last known node, belongs to. */
     static LeaderReports of(World world, OwnNode own) {
         Comparator<AgentReport> highestEpochFirst =
                 Comparator.comparingLong(report -> -report.stateVersion().epoch());
@@ -45,7 +46,10 @@ record LeaderReports(List<AgentReport> reports) {
                 .toList();
     }
 
-    /** Returns whether another agent has the same leader as the given agent. */
+    /**
+     * Returns whether the agent's side of the cluster has several managers, that is, whether another agent reports the
+     * same leader.
+     */
     boolean hasSeveralManagers(AgentReport report) {
         return withSameLeader(report).size() > 1;
     }

@@ -44,9 +44,9 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
     /** Time for Docker to complete a leave or a join, which continues even after the API call has timed out. */
     private static final Duration DOCKER_TIMEOUT = Duration.ofMinutes(2);
     /**
-     * For this long after the leave, the node only joins a Raft state that is at least as new as the newest one that
-     * was reported at that time. The restriction expires because that state may no longer exist, or the report may have
-     * been false.
+     * For this long after the leave, the node joins only through agents that have the newest Raft state known at the
+     * time of the leave, or a later one. The restriction expires because that state may no longer exist, or the report
+     * may have been false.
      */
     private static final Duration NEWEST_STATE_ONLY_PERIOD = Duration.ofMinutes(10);
     /** Attempts to copy the labels, or to reconnect a container. With their backoff, they outlast a leader election. */
@@ -66,6 +66,7 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         return Optional.of(new RejoinProcedure(world, leaveEntry, (Operation.Leave) leaveEntry.operation(), steps));
     }
 
+    /** Returns the next step, which follows from Docker's current state and the steps in the journal. */
     Plan nextStep(SwarmSnapshot snapshot) {
         SwarmState state = snapshot.state();
         if (state == SwarmState.INACTIVE) {
@@ -79,8 +80,8 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
             return step(new Operation.EndRejoin(), "the node never left the Swarm");
         }
         if (surelyLeft && (state == SwarmState.BROKEN || state == SwarmState.STARTING)) {
-            // Docker keeps trying to join after the API call has returned. If it gives up, it stays in this state
-            // until the join is aborted. The grace period of the abort leaves a slow join time to succeed.
+            // Docker keeps trying to join after the API call has returned. If it gives up, it stays in this state until
+            // the join is aborted. The abort has a grace period, so that a slow join can still succeed.
             return step(new Operation.AbortJoin(), "Docker did not complete the join");
         }
         return planStepAfterJoin(snapshot);

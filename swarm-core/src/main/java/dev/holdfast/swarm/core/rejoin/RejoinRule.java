@@ -210,8 +210,8 @@ public final class RejoinRule implements Rule {
         }
         return switch (action.reason()) {
             case ADDRESS_CHANGED -> ADDRESS_GRACE;
-            // If this agent has already asked for readmission, the grace period has passed once, and the demotion
-            // in step 4 may be why the node is no longer in Raft.
+            // If this agent has already asked for readmission, the grace period has passed once, and the demotion that
+            // the request can cause (step 4 in the class comment) may be why the node is no longer in Raft.
             case MANAGER_NOT_IN_RAFT -> hasRequestedReadmission(action, world) ? Duration.ZERO : GRACE;
             case SPLIT_BRAIN_STALE -> staleForkGrace(action, world);
             default -> hasPermanentFault(world) ? SHORT_GRACE : GRACE;

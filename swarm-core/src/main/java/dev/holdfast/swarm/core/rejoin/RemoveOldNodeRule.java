@@ -29,7 +29,7 @@ import java.util.Set;
  *
  * <ol>
  *   <li>Before the join, the host asks a manager for readmission. That manager demotes the old entry if the quorum
- *       would not survive both the old entry and a failure of the new node.
+ *       would otherwise be lost should the new node fail too.
  *   <li>After the join, the old entry is down while a <em>successor</em>, an entry with the same host name and address,
  *       is ready. The VRRP MASTER demotes the old entry, and then removes it.
  *   <li>A join that never completes leaves a blank entry, which the VRRP MASTER removes after a timeout.
@@ -76,6 +76,7 @@ public final class RemoveOldNodeRule implements Rule {
     }
 
     private static Plan planBeforeJoin(World world, SwarmNode node) {
+        // The demotion waits until nothing else prevents the host from leaving.
         boolean mustDemote = node.isManagerByRole() && Readmission.mustDemoteFirst(world, node.id());
         if (!mustDemote || RejoinRule.planBeforeLeave(world, node.id()).isPresent()) {
             return Plan.nothingToDo();

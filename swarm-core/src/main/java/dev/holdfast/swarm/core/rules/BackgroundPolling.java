@@ -34,7 +34,8 @@ public final class BackgroundPolling {
     private static final Duration NORMAL_INTERVAL = Duration.ofSeconds(6);
 
     /**
-     * Interval for the services and the disk. A task that moves between two other hosts causes no Docker event here.
+     * Interval for listing the services and checking the disk. The services must be polled, because a task that moves
+     * between two other hosts causes no Docker event on this host.
      */
     private static final Duration SLOW_INTERVAL = Duration.ofSeconds(15);
 
@@ -64,8 +65,8 @@ public final class BackgroundPolling {
         boolean autolock = world.cluster().filter(ClusterFacts::autolock).isPresent()
                 || world.docker().is(SwarmState.LOCKED);
         if (world.hasLeader() || (canWrite && (autolock || isCertainlyNotManager(world)))) {
-            // A manager saves the join tokens for a later rejoin, and any other node deletes them. With autolock, the
-            // tokens are never saved, because a stolen disk must not give access to the Swarm.
+            // A manager with a leader saves the join tokens for a later rejoin, and any other node deletes them. With
+            // autolock, the tokens are never saved, because a stolen disk must not give access to the Swarm.
             Query<Boolean> syncTokens = new Query.SyncJoinTokens(world.hasLeader() && !autolock);
             boolean tokensSynced = world.result(syncTokens).orElse(false);
             requests.add(new PollRequest(syncTokens, tokensSynced ? IDLE_INTERVAL : NORMAL_INTERVAL));

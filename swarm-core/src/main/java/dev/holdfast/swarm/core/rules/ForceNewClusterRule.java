@@ -19,13 +19,15 @@ import java.util.Optional;
  * Recovers from a lost quorum by running the equivalent of {@code docker swarm init --force-new-cluster}, which makes
  * this node the only manager.
  *
- * <p>Normally the VRRP MASTER, the host that owns the VIP, runs the command. In two cases it delegates the job to
- * another host, which {@link HealerSelection} chooses:
+ * <p>Normally the VRRP MASTER, the host that owns the VIP, runs the command. In two cases it asks another host, its
+ * <em>delegate</em>, to do so. {@link HealerSelection} chooses the delegate. ("Healer" means whichever host performs
+ * the recovery.)
  *
  * <ul>
- *   <li>The MASTER is unable to recover the Swarm. It skips the preconditions, and only reports the reply of its
- *       substitute.
- *   <li>The other host has a newer Raft state. One of the preconditions then keeps the MASTER from acting.
+ *   <li>The MASTER is unable to recover the Swarm. This kind of delegate is called a <em>substitute</em>. The MASTER
+ *       skips its own preconditions, and {@link #decide} only reports the substitute's reply.
+ *   <li>The other host has a newer Raft state. The MASTER evaluates its preconditions as usual, and
+ *       {@code RaftStateIsNewest} keeps it from acting.
  * </ul>
  *
  * <p>An operator's {@code holdfast heal now} is never delegated.
@@ -45,6 +47,10 @@ public record ForceNewClusterRule(List<ForceCondition> conditions) implements Ru
         return ForceConditions.decide(conditions, world);
     }
 
+    /**
+     * Returns the probes that the preconditions need and, if there is a delegate of either kind, the request that asks
+     * it to recover the Swarm.
+     */
     @Override
     public List<PollRequest> pollRequests(World world) {
         List<PollRequest> requests = new ArrayList<>(ForceEvidence.healerPollRequests(world));
@@ -53,7 +59,9 @@ public record ForceNewClusterRule(List<ForceCondition> conditions) implements Ru
         }
         Optional<AgentReport> delegate = HealerSelection.findDelegate(world);
         if (delegate.isPresent()) {
-            // The request expires on the other host, so it is repeated like a poll.
+            // Unlike most polls, this one has an effect: it authorizes the delegate to recover the Swarm. It is sent as
+            // a poll because the authorization expires unless it is repeated, and so ends by itself when this host
+            // stops delegating or fails.
             requests.add(new PollRequest(HealerSelection.healRequestTo(delegate.get()), ForceEvidence.PROBE_INTERVAL));
         }
         return requests;

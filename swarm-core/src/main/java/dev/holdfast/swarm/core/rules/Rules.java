@@ -37,7 +37,8 @@ public enum Rules implements LabeledEnum, Rule {
     RECOVER(new RecoverRule()),
     RESTORE_CONTAINERS(new RestoreContainersRule()),
 
-    // These rules guard a node during a recovery or any absence, and bring it back afterwards.
+    // These rules keep tasks off a node during a recovery or while it is down, and afterwards restore the node, its
+    // services and its overlay networks.
     HOLD(new HoldRule()),
     START_SERVICE(new StartServiceRule()),
     REQUEUE(new RequeueTasksRule()),

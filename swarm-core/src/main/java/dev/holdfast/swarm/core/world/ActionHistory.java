@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The operations that this agent has started, including those of its earlier runs: the in-memory form of the journal.
- * It enforces the rate limit of each {@link Action}, and multi-step procedures such as a rejoin use it to find their
- * next step.
+ * The operations that this agent has started, including those of its earlier runs: the in-memory form of the journal,
+ * the file in which the agent records every operation. It enforces the rate limit of each {@link Action}, and
+ * multi-step procedures such as a rejoin use it to find their next step.
  *
  * <p>Operations run one at a time. Each is recorded as {@code RUNNING} before it starts, and again under the same id
  * when it ends. {@link Outcomes} may correct its result later.
@@ -29,6 +29,7 @@ public record ActionHistory(List<Entry> entries) {
     private static final int RETAINED_PER_ACTION = 20;
 
     private static final Duration RATE_LIMIT_WINDOW = Duration.ofHours(1);
+    /** The backoff doubles with each consecutive failure, but at most this many times. */
     private static final int MAX_DOUBLINGS = 4;
 
     /** Even a canceled attempt costs a disk write and requests to the other agents. */
@@ -178,7 +179,10 @@ public record ActionHistory(List<Entry> entries) {
         return !entries.isEmpty() && time.isBefore(entries.getLast().endedAt());
     }
 
-    /** Returns the cluster-wide action that is running or still settling. Other agents wait while there is one. */
+    /**
+     * Returns the cluster-wide action that is running, or that ended less than {@link #SETTLE_TIME} ago. The agent
+     * announces it in its report, and the other agents postpone their own cluster-wide actions meanwhile.
+     */
     public Optional<Action> announcedAction(Timestamp now) {
         for (Entry entry : entries.reversed()) {
             boolean inEffect = entry.result() == Result.RUNNING

@@ -57,12 +57,13 @@ public record AddressTracking(
      * How this host's published ports compare with the same ports on the other hosts.
      *
      * @param comparison the result of the latest comparison
-     * @param since since when that result has been the same
+     * @param since when that result last changed
      * @param proven whether this host has had a stable result other than {@code BEHIND} since its router joined the
      *     election
      * @param missingPorts the ports that count as failed on this host
-     * @param worseSince since when another host has had better ports, whether or not it could take over the VIP. Until
-     *     the first comparison, this is the time at which tracking started
+     * @param worseSince when this host's ports became worse than another host's, whether or not that host could take
+     *     over the VIP; empty if they are not worse. Until the first comparison, this is the time at which tracking
+     *     started
      */
     public record PortStatus(
             PortComparison comparison,

@@ -55,7 +55,8 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
         boolean movedToOtherHost = !current.containsAll(hosts);
         if (movedToOtherHost) {
             boolean onOriginalHost = !former.isEmpty() && hosts.contains(former.getFirst());
-            // After a return, the former host is the temporary one, so moving there again is not a return.
+            // In the class comment's example, B is the first former host after the return to A. Moving to B again must
+            // not count as another return.
             hasReturned = !returned && onOriginalHost;
             // Swarm normally keeps the ended tasks of the previous hosts. If they have vanished, an isolated manager
             // has forced a new cluster from older state, which is what moved the service.
@@ -72,6 +73,7 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
             // The service was not scaled down, so the replica of a missing host now shares another replica's host.
             formerHosts.addAll(current);
         }
+        // A host is no longer a former host once the service runs there again, or its data has been abandoned.
         formerHosts.removeIf(host -> hosts.contains(host) || spec.isDataAbandonedOn(host));
         return new DataNodes(
                 List.copyOf(hosts), formerHosts.stream().limit(MAX_FORMER_HOSTS).toList(), hasReturned);

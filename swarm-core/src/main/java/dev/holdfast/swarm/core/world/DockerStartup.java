@@ -14,8 +14,8 @@ import java.util.Set;
  * {@code pending}. After a power outage the other managers are probably still booting, so the agent waits
  * {@code swarm.heal.boot-grace} from {@code pendingSince} before it forces a new cluster.
  *
- * @param stopped whether the daemon was last found not running
- * @param pendingSince since when the node has been pending; empty unless it is starting
+ * @param stopped whether an earlier poll showed that the daemon is not running, and the daemon has not responded since
+ * @param pendingSince when the node became pending; empty unless the daemon is starting
  */
 public record DockerStartup(boolean stopped, Optional<Timestamp> pendingSince) {
 

@@ -40,7 +40,7 @@ final class ForeignForceDetector {
      * Returns the foreign force on this node, if the poll reveals one. Only a forced recovery removes managers from
      * Raft without demoting them, or while there is no leader.
      *
-     * @param previousWait how long the leader had been missing before this poll
+     * @param previousWait the state of the wait for a leader before this poll
      */
     static Optional<ForeignForce> detect(
             List<Manager> previousManagers, LeaderWait previousWait, Timed<DockerState.PollResult> poll) {

@@ -40,6 +40,7 @@ public record KnownPeers(
     /** After a boot, the network and the other hosts may need this long. Until then, their silence proves nothing. */
     public static final Duration FIRST_CONTACT_TIMEOUT = Duration.ofMinutes(2);
 
+    /** The longest time that a report is expected to be in transit. */
     private static final Duration MAX_TRANSIT_TIME = Duration.ofSeconds(1);
 
     /** A host can take several minutes to shut down, mainly because Docker is slow to stop. */
@@ -55,7 +56,8 @@ public record KnownPeers(
      * @param reportedAt when that report arrived
      * @param shutDownAt when the peer announced its shutdown, unless it has reported again since
      * @param handedOverAt when an operator last handed the peer's VIP over to another host
-     * @param dockerDownSince since when the peer has reported its Docker daemon as down
+     * @param dockerDownSince when the peer's Docker daemon went down, according to its reports; empty unless the daemon
+     *     is down
      */
     public record Peer(
             AgentReport report,

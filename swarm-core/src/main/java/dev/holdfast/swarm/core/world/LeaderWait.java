@@ -9,22 +9,26 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Tracks how long this manager has been waiting for a Swarm leader, and what it has learned in that time. The
- * conditions for forcing a new cluster measure their delays ({@code swarm.heal.hold} and {@code patience}) from here.
+ * Tracks how long this manager has been waiting for a Swarm leader, and what it has learned in that time. The delays
+ * before a forced recovery ({@code swarm.heal.hold} and {@code swarm.heal.patience}) are measured from {@link #since}.
  *
- * <p>A poll of Docker that shows a leader resets the whole record. Two other events restart only the timer:
+ * <p>A poll of Docker that shows a leader resets the whole record. Two other events only restart the timer, by setting
+ * {@code since} to the current time:
  *
  * <ol>
- *   <li>Another agent reports a leader. If that agent then stops reporting, its leader may still be running.
- *   <li>This host regains the network, which shows in its witnesses (outside hosts such as the gateway) responding
- *       again. Another manager may be forcing a new cluster just then, and its closed port makes it seem down.
+ *   <li>Another agent reports a leader. That leader may keep running after the agent has stopped reporting, so the wait
+ *       starts with the last such report.
+ *   <li>This host is reconnected to the network: its witnesses (devices outside the Swarm, such as the gateway) respond
+ *       again. Another manager may be forcing a new cluster at that moment. Docker closes that manager's Raft port
+ *       while it does so, and this host could mistake the manager for dead.
  * </ol>
  *
  * @param since when the Swarm last had a leader, or may have had one that this host could not see
  * @param hadLeader whether this run of the agent has observed a leader
  * @param leaderLost whether Docker has explicitly reported "no leader" since it last had one
  * @param startup the progress of a Docker daemon that started without a quorum
- * @param cutOffSince since when a {@link Witness} has been unreachable, which suggests that this host is isolated
+ * @param cutOffSince when a {@link Witness} stopped responding, which suggests that this host is isolated; empty while
+ *     all witnesses respond
  * @param newerState evidence that another node has newer Raft state. It is kept until there is a leader again, because
  *     the agent that supplied it may become unreachable
  */
@@ -99,7 +103,7 @@ public record LeaderWait(
         if (!reachesAllWitnesses(world)) {
             return withTimers(since, Optional.of(cutOffSince.orElse(probedAt)));
         }
-        // A shorter interruption is just a lost packet.
+        // An interruption shorter than MIN_OUTAGE is probably just a lost packet, and does not restart the timer.
         boolean regainedNetwork =
                 cutOffSince.isPresent() && cutOffSince.get().hasReachedAge(ProbeHistory.MIN_OUTAGE, probedAt);
         return withTimers(regainedNetwork ? world.now() : since, /* newCutOffSince= */ Optional.empty());

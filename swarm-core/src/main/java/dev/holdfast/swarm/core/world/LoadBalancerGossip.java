@@ -57,6 +57,8 @@ public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> st
             } else if (knownName != null) {
                 names.put(id, knownName);
             } else if (balancer.gossipNames().size() == 1 && force.isEmpty()) {
+                // This is the first sighting. The current name is recorded only if it is unambiguous, and no forced
+                // recovery may have changed it since the load balancer was created.
                 names.put(id, balancer.gossipNames().iterator().next());
             }
         }
@@ -75,6 +77,10 @@ public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> st
                 .findFirst();
     }
 
+    /**
+     * Returns whether this node's gossip name has changed since it was recorded for the load balancer. Returns empty if
+     * the recorded or the current name is unknown.
+     */
     private Optional<Boolean> hasNewName(LoadBalancer balancer) {
         return Optional.ofNullable(gossipNames.get(balancer.endpointId()))
                 .filter(_ -> !balancer.gossipNames().isEmpty())

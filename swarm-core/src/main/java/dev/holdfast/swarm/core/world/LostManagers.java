@@ -40,7 +40,7 @@ import java.util.stream.Stream;
  *
  * @param clusterId the cluster that the managers belong to
  * @param lost the managers that are currently lost, in the order in which they were lost
- * @param hadLeaderUntil an upper estimate of how long this quorum kept its leader after the loss
+ * @param hadLeaderUntil the time until which this node's quorum kept its leader after the loss, rounded up
  * @param evicted whether this node has turned into a worker while a manager was lost
  * @param evictedWithLeader whether it had a leader right before that
  * @param forceNoticedAt when the latest forced recovery was detected; identifies the set of changes that it dropped
@@ -64,9 +64,9 @@ public record LostManagers(
      */
     private static final Duration RETURN_GRACE = Duration.ofSeconds(30);
     /**
-     * The minimum time by which {@code hadLeaderUntil} is set into the future. It is shorter than the wait before a
-     * forced recovery, so that a quorum that failed soon after the loss is not assumed to have still been working when
-     * the lost manager forced a new cluster.
+     * The minimum time by which {@code hadLeaderUntil} is set into the future. It must be shorter than the time that a
+     * lost manager waits before it forces a new cluster. Otherwise, a quorum that failed right after the loss would
+     * seem to have still been working at the time of the forced recovery.
      */
     private static final Duration MIN_LEADER_ESTIMATE_STEP = Duration.ofSeconds(20);
     /**
@@ -102,6 +102,7 @@ public record LostManagers(
         if (!world.hasLeader() || nothingToTrack) {
             return List.of();
         }
+        // Poll slowly if there is no notice to update, no manager is lost, and the last query has succeeded.
         boolean idle = superseded.isEmpty()
                 && lost.isEmpty()
                 && world.successfulResult(droppedChangesQuery()).isPresent();
@@ -150,6 +151,7 @@ public record LostManagers(
         if (!(completed.query() instanceof Query.PollDocker)) {
             return this;
         }
+        // Docker reports a manager that has been evicted from Raft as a worker.
         if (snapshot.state() == SwarmState.WORKER && !lost.isEmpty() && !evicted) {
             boolean hadLeader = world.docker().lastLeaderId().isPresent()
                     && world.docker().leaderSeenAt().isYoungerThan(EVICTION_WINDOW, world.now());

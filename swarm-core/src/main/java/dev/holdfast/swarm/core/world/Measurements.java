@@ -95,6 +95,7 @@ public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortF
             OverlayOutcome here = own.get(peer);
             OverlayOutcome there = report.overlayProbes().get(host);
             if (here != null && there != null) {
+                // The link is UNTESTED if either side says so, and otherwise PENDING until both sides agree.
                 boolean untested = here == OverlayOutcome.UNTESTED || there == OverlayOutcome.UNTESTED;
                 OverlayOutcome agreed = here == there ? here : OverlayOutcome.PENDING;
                 links.put(peer, untested ? OverlayOutcome.UNTESTED : agreed);
@@ -103,7 +104,10 @@ public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortF
         return links;
     }
 
-    /** Combines the results of several probers. */
+    /**
+     * Combines the results of several agents. If they disagree about a port, the outcome that {@link PortOutcome}
+     * declares first wins.
+     */
     public static Map<Endpoint, PortOutcome> merge(Stream<PortProbeResult> results) {
         Map<Endpoint, PortOutcome> merged = new HashMap<>();
         results.filter(result -> !result.hostAddress().isBlank())
@@ -124,6 +128,8 @@ public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortF
             return this;
         }
         Timestamp now = world.now();
+        // Collect the latest outcome of each port. The results that the agents share override those of this manager's
+        // less frequent probes.
         Map<Endpoint, PortOutcome> latest =
                 new HashMap<>(world.result(new Query.ProbeServicePorts()).orElse(Map.of()));
         Map<String, Map<Endpoint, PortOutcome>> byProber = new HashMap<>();
@@ -131,22 +137,25 @@ public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortF
         reports.forEach((agent, report) -> byProber.put(agent, merge(report.portProbes().stream())));
         latest.putAll(merge(reports.values().stream().flatMap(report -> report.portProbes().stream())));
 
-        Map<Endpoint, PortFailures> runs = new HashMap<>(failures);
-        runs.entrySet().removeIf(run -> run.getValue().isOver(Optional.ofNullable(latest.get(run.getKey())), now));
+        // Drop the series of failures that have ended, extend the others, and begin one for each newly failing port.
+        Map<Endpoint, PortFailures> seriesByPort = new HashMap<>(failures);
+        seriesByPort
+                .entrySet()
+                .removeIf(entry -> entry.getValue().isOver(Optional.ofNullable(latest.get(entry.getKey())), now));
         latest.forEach((port, outcome) -> {
-            PortFailures run = runs.get(port);
-            if (run != null || outcome != PortOutcome.OPEN) {
+            PortFailures series = seriesByPort.get(port);
+            if (series != null || outcome != PortOutcome.OPEN) {
                 Set<String> succeeded = byProber.entrySet().stream()
                         .filter(prober -> prober.getValue().get(port) == PortOutcome.OPEN)
                         .map(Map.Entry::getKey)
                         .collect(Collectors.toSet());
-                runs.put(
+                seriesByPort.put(
                         port,
-                        run == null
+                        series == null
                                 ? PortFailures.begin(outcome, succeeded, ports.get(port) == PortOutcome.OPEN, now)
-                                : run.with(outcome, succeeded, now.since(at), now));
+                                : series.with(outcome, succeeded, now.since(at), now));
             }
         });
-        return new Measurements(latest, runs, now);
+        return new Measurements(latest, seriesByPort, now);
     }
 }

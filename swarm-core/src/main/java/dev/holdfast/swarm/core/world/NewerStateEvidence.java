@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Evidence that the Swarm has moved on while this manager had no leader. A forced recovery on this node would revive
- * outdated Raft state, so the agent first waits for the manager with the newer state to return.
+ * Evidence that another part of the Swarm has had a leader, and so newer Raft state, while this manager had none. A
+ * forced recovery on this node would revive outdated Raft state, so the agent first waits for the manager with the
+ * newer state to return.
  *
  * @param agent the agent whose report is the evidence
  */

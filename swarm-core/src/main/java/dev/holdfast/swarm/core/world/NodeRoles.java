@@ -51,9 +51,9 @@ public record NodeRoles(Optional<OwnNode> ownNode, Map<String, ListedRole> byNod
             while (next.size() > MAX_NODES) {
                 next.pollFirstEntry();
             }
-            // A manager can rejoin and drop out again before its new role is saved. The host therefore keeps its old
-            // role, and its join tokens, until a leader lists the new node. This is safe because a readmission only
-            // ever grants the role that the leader lists.
+            // A manager that has rejoined under a new node id can drop out again before its new role is saved. The host
+            // therefore keeps its old role, and its join tokens, until a leader lists the new node. This cannot make a
+            // worker a manager, because the agent that approves a rejoin only grants the role that its leader lists.
             Optional<OwnNode> previous = ownNode;
             if (hasRejoinedSameSwarm(snapshot, world)) {
                 previous =

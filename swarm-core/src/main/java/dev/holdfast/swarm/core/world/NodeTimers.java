@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * slow poll.
  *
  * @param nodes the timers by node id
- * @param membersSince since when the set of nodes, their roles and their Raft membership have been unchanged
+ * @param membersSince when the set of nodes, their roles or their Raft membership last changed
  * @param polledAt when the latest poll completed
  */
 public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, Timestamp polledAt) {
@@ -50,6 +50,7 @@ public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, T
         // Without a leader the node list is empty, which drops all timers.
         for (SwarmNode node : poll.value().snapshot().nodes()) {
             NodeTimer previous = known.get(node.id());
+            // Tests whether a property is the same as in the previous poll. If it is, its timer keeps running.
             Predicate<Function<SwarmNode, ?>> same = property ->
                     previous != null && property.apply(previous.node()).equals(property.apply(node));
             sameMembers &= same.test(SwarmNode::membership);
@@ -72,7 +73,7 @@ public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, T
                 now);
     }
 
-    /** Returns since when the node has been continuously healthy, or continuously unhealthy. */
+    /** Returns when the node last changed between healthy and unhealthy. */
     public Timestamp healthSince(SwarmNode node) {
         return since(node, NodeTimer::healthSince);
     }
@@ -81,12 +82,12 @@ public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, T
         return since(node, NodeTimer::membershipSince);
     }
 
-    /** Returns since when the leader has listed the node in its current state, such as ready. */
+    /** Returns when the leader first listed the node in its current state, such as ready. */
     public Timestamp stateSince(SwarmNode node) {
         return since(node, NodeTimer::stateSince);
     }
 
-    /** Returns since when both the node's state and its availability have been unchanged. */
+    /** Returns when the node's state or its availability last changed. */
     public Timestamp unchangedSince(SwarmNode node) {
         return Timestamp.later(stateSince(node), since(node, NodeTimer::availabilitySince));
     }

@@ -54,7 +54,7 @@ public sealed interface Observation {
      * A reconciliation round has evaluated all rules.
      *
      * @param activeQueries the queries whose results are still needed
-     * @param pendingActions the actions that the rules propose, whether or not the gate admitted them
+     * @param pendingActions the actions that the rules propose, whether or not they passed the safety checks
      * @param refusals the reasons of all refusals in the round
      */
     record RoundCompleted(Set<Query.Key> activeQueries, List<Plan.Act> pendingActions, Set<Reason> refusals)

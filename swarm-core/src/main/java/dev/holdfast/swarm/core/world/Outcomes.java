@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * Determines from Docker's state whether an operation took effect, if the agent stopped before it learned the result.
- * The answer replaces {@link Result#UNKNOWN} in the {@link ActionHistory}, where all rules read it.
+ * The inferred result replaces {@link Result#UNKNOWN} in the {@link ActionHistory}, where all rules read it.
  *
  * <p>The result stays unknown if there is no evidence either way. It is also left unknown for operations that can
  * safely be repeated, such as adding a pin.
@@ -39,8 +39,8 @@ public final class Outcomes {
     static ActionHistory settle(World world) {
         ActionHistory history = world.history();
         for (ActionHistory.Entry entry : world.history().entries()) {
-            boolean isOpen = entry.wasExecuted() && !entry.succeeded() && isRecent(entry, world);
-            Result result = isOpen ? findResult(entry, world) : entry.result();
+            boolean mayNeedCorrection = entry.wasExecuted() && !entry.succeeded() && isRecent(entry, world);
+            Result result = mayNeedCorrection ? findResult(entry, world) : entry.result();
             if (result != entry.result()) {
                 history = history.with(entry.end(result, "inferred from Docker's state", entry.endedAt()));
             }
@@ -55,8 +55,8 @@ public final class Outcomes {
     private static Result findResult(ActionHistory.Entry entry, World world) {
         boolean unknown = entry.result() == Result.UNKNOWN;
         return switch (entry.operation()) {
-            case Operation.Force force when world.hasLeader() -> ofForce(entry, force, world);
-            case Operation.RestartDocker restart when unknown -> ofRestart(restart, world);
+            case Operation.Force force when world.hasLeader() -> inferForceResult(entry, force, world);
+            case Operation.RestartDocker restart when unknown -> inferRestartResult(restart, world);
             case Operation.Drain drain
             when unknown && world.hasLeader() ->
                 successIf(nodes(drain.nodeIds(), world).allMatch(SwarmNode::isDrainedByHoldfast));
@@ -74,7 +74,7 @@ public final class Outcomes {
      * Infers the result of a forced recovery, which leaves this node as the only manager. Docker may complete it after
      * the call has failed or timed out, so this evidence also overrides a recorded failure.
      */
-    private static Result ofForce(ActionHistory.Entry entry, Operation.Force force, World world) {
+    private static Result inferForceResult(ActionHistory.Entry entry, Operation.Force force, World world) {
         boolean forcedAgain = world.history().after(entry).entries().stream()
                 .anyMatch(later -> later.action() == Action.FORCE && later.result() != Result.CANCELLED);
         if (forcedAgain || !force.nodeId().equals(world.nodeId())) {
@@ -84,6 +84,8 @@ public final class Outcomes {
         // the manager role.
         boolean demoted =
                 world.nodes().stream().filter(SwarmNode::isManagerByRole).count() == 1;
+        // Being the only manager settles an unknown result. It overrides a known one only if demotions do not explain
+        // it.
         if (world.docker().isSoleManager() && (entry.result() == Result.UNKNOWN || !demoted)) {
             return Result.SUCCESS;
         }
@@ -101,7 +103,8 @@ public final class Outcomes {
                 .orElse(Result.UNKNOWN);
     }
 
-    private static Result ofRestart(Operation.RestartDocker restart, World world) {
+    /** Infers the result of a restart of Docker from the daemon's run id, which changes with every start. */
+    private static Result inferRestartResult(Operation.RestartDocker restart, World world) {
         Optional<String> runId =
                 world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::runId);
         if (runId.isEmpty() || restart.daemonRunId().isEmpty()) {

@@ -66,7 +66,10 @@ public record PartitionDetector(
         static final Saved INITIAL = new Saved(Optional.empty(), List.of(), Set.of());
     }
 
-    /** Restores the detector at startup. The witnesses get no grace period, because a partition may be old. */
+    /**
+     * Restores the detector at startup. {@link #WITNESS_TIMEOUT} does not apply to the first probes, because a
+     * partition may have begun long before the agent started.
+     */
     static PartitionDetector restore(Saved saved, Timestamp now) {
         return new PartitionDetector(
                 saved.clusterId(),
@@ -168,6 +171,7 @@ public record PartitionDetector(
         return new PartitionDetector(clusterId, provenWitnesses, Map.copyOf(next), witnessDeadline);
     }
 
+    /** Returns the next state, once one witness has responded or all of them have failed. */
     private PartitionDetector evaluateProbes(World world) {
         boolean probesPending = false;
         for (Query.ProbeWitness query : witnessQueries(world)) {
@@ -175,7 +179,8 @@ public record PartitionDetector(
             if (probe.isEmpty()) {
                 probesPending = true;
             } else if (probe.get().outcome() == Witness.Outcome.ANSWERED) {
-                // A forced recovery requires all witnesses. If this side reaches one of them, the other side cannot.
+                // A forced recovery requires all witnesses. If this side of a partition reaches one of them, the other
+                // side cannot reach it, and so cannot force a new cluster.
                 return withWitnessResponding(world);
             }
         }
@@ -198,6 +203,7 @@ public record PartitionDetector(
                 clusterId, provenWitnesses, rivalsWhileWitnessesFail(deadline, world), Optional.of(deadline));
     }
 
+    /** Returns the rivals while no witness responds. After the deadline, unreachable managers are added. */
     private Map<Endpoint, Timestamp> rivalsWhileWitnessesFail(Timestamp deadline, World world) {
         boolean deadlinePassed = !world.now().isBefore(deadline);
         Timestamp presumedOffAt = world.now().plus(RIVAL_TIMEOUT);
@@ -219,6 +225,10 @@ public record PartitionDetector(
         return Map.copyOf(next);
     }
 
+    /**
+     * Returns the rivals while a witness responds. No rival is added, and a rival is dropped once it is a working
+     * manager again or has been unreachable until its timeout.
+     */
     private Map<Endpoint, Timestamp> rivalsWhileWitnessResponds(World world) {
         Map<Endpoint, Timestamp> next = new HashMap<>(rivals);
         for (Map.Entry<Endpoint, Timestamp> entry : rivals.entrySet()) {

@@ -19,12 +19,14 @@ import java.util.Optional;
  * @param dataFolder Docker's data root
  * @param knownManagers the managers that the last leader listed
  * @param raftState the identity and version of this node's Raft state
- * @param foreignForce the latest forced recovery that an operator or a script ran
- * @param oneWayPartition the VRRP routers that this host received advertisements from but could not reach
- * @param taskMap which services ran on which nodes
+ * @param foreignForce the latest {@code docker swarm init --force-new-cluster} that an operator or a script ran, rather
+ *     than an agent
+ * @param oneWayPartition the hosts that this host could not reach although their VRRP advertisements arrived
+ * @param taskMap where each service ran, and where its data is
  * @param nodeRoles the last known role of each node
- * @param loadBalancerGossip the overlay load balancers that other nodes no longer know
- * @param lostManagers the managers that this node's quorum has lost
+ * @param loadBalancerGossip which of this node's overlay load balancers the other nodes have forgotten because of a
+ *     forced recovery
+ * @param lostManagers the managers that became unreachable while this node still had a leader
  * @param partition the managers that may have formed their own cluster behind a partition
  */
 public record PersistentState(
@@ -53,7 +55,14 @@ public record PersistentState(
             LostManagers.INITIAL,
             PartitionDetector.Saved.INITIAL);
 
-    /** Returns the state after an observation. The query results in {@code world} already include it. */
+    /**
+     * Returns the state after an observation. Only query results change the state, and only once Docker has been
+     * polled.
+     *
+     * @param observation the event to apply
+     * @param world a world that already has the observation's query result, but still the previous persistent and
+     *     transient state
+     */
     PersistentState update(Observation observation, World world) {
         Optional<Timed<DockerState.PollResult>> poll = world.docker().lastPoll();
         if (!(observation instanceof Observation.QueryCompleted<?> completed) || poll.isEmpty()) {
@@ -63,24 +72,30 @@ public record PersistentState(
         SwarmSnapshot snapshot = poll.get().value().snapshot();
         // A locked node is in a Swarm, although Docker reports no id for it.
         boolean inSwarm = snapshot.nodeId().isPresent() || snapshot.state() == SwarmState.LOCKED;
+        // Compare the poll with the previous state to detect a forced recovery that the agent did not run. The
+        // detection has no side effects, and its result is used only if this observation is the poll.
         List<Manager> previousManagers = knownManagers.managersFor(snapshot.nodeId());
         LeaderWait previousWait = world.transientState().leaderWait();
         long previousEpoch = raftState.version().epoch();
-        Optional<ForeignForce> detected = ForeignForceDetector.detect(previousManagers, previousWait, poll.get())
+        Optional<ForeignForce> newForce = ForeignForceDetector.detect(previousManagers, previousWait, poll.get())
                 .filter(_ -> !ForeignForceDetector.mayBeOwnForce(previousEpoch, world));
         PersistentState next = new PersistentState(
                 everInSwarm || inSwarm,
                 poll.get().value().dataFolder().orElse(dataFolder),
+                // These three components change only with a new poll of Docker.
                 isPoll ? knownManagers.update(snapshot) : knownManagers,
-                isPoll ? raftState.update(poll.get(), detected.isPresent(), world) : raftState,
-                isPoll ? detected.or(() -> ForeignForceDetector.findLatest(foreignForce, world)) : foreignForce,
+                isPoll ? raftState.update(poll.get(), newForce.isPresent(), world) : raftState,
+                isPoll ? newForce.or(() -> ForeignForceDetector.findLatest(foreignForce, world)) : foreignForce,
+                // The remaining components depend on other queries too, and select the relevant results themselves.
                 oneWayPartition.update(observation, world),
                 taskMap.update(completed.query(), world),
                 nodeRoles.update(completed, snapshot, world),
                 loadBalancerGossip.update(observation, world),
                 lostManagers.update(completed, snapshot, world),
                 world.transientState().partition().toSaved(partition));
-        // Reusing the instance speeds up the comparison with the saved state in every reconciliation round.
+        // Every reconciliation round compares this state with the saved one, which is fastest if both are the same
+        // instance. Reusing the instance is only an optimization, and takes a comparison itself, so it is tried only
+        // after a poll.
         return isPoll && next.equals(this) ? this : next;
     }
 }

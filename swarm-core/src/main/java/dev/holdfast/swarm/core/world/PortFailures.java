@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * @param first when the series began
  * @param last when the port last failed
  * @param failing the total time for which the port has failed during this series
- * @param closedSince since when no connection has succeeded; empty if the latest probe got a response
+ * @param closedSince when the port stopped responding; empty if the latest probe got a response
  * @param unaffected the agents whose probes have all succeeded during this series
  * @param wasOpen whether the last probe before this series succeeded
  */
@@ -39,6 +39,7 @@ public record PortFailures(
      */
     private static final int TOLERATED_ONE_IN = 5;
 
+    /** Starts a series with a failed probe. {@code succeeded} names the agents whose own probes succeeded. */
     static PortFailures begin(PortOutcome outcome, Set<String> succeeded, boolean wasOpen, Timestamp now) {
         return new PortFailures(
                 outcome, now, now, Duration.ZERO, Optional.of(now).filter(_ -> !outcome.answers()), succeeded, wasOpen);
@@ -56,11 +57,13 @@ public record PortFailures(
                 wasOpen);
     }
 
+    /** Returns whether the port has not failed for {@link #DOWN_AFTER}, or was down and now responds again. */
     boolean isOver(Optional<PortOutcome> latest, Timestamp now) {
         return last.hasReachedAge(DOWN_AFTER, now)
                 || (isDown() && latest.filter(PortOutcome::answers).isPresent());
     }
 
+    /** Returns whether the port has not responded at all for {@link #DOWN_AFTER}. */
     public boolean isDown() {
         return closedSince
                 .filter(since -> since.hasReachedAge(DOWN_AFTER, last))

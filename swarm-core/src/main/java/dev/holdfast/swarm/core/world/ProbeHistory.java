@@ -61,8 +61,8 @@ public record ProbeHistory(
      *
      * @param probedAt when the manager was last probed
      * @param reachedAt when the manager was last reached
-     * @param unreachableSince since when all probes have failed
-     * @param returnedAt when the manager was reached again after a real outage
+     * @param unreachableSince when the current series of failed probes began; empty if the latest probe succeeded
+     * @param returnedAt when the manager was reached again after being unreachable for at least {@code MIN_OUTAGE}
      * @param hiddenAt when a firewall or a route last seemed to hide the manager
      * @param reachedBy the peer that last reached the manager; absent if this agent reached it directly
      */

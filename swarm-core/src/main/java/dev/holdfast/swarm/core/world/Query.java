@@ -145,7 +145,7 @@ public sealed interface Query<T> {
     /** Finds the VRRP routers whose advertisements arrive here, but which this host cannot reach. */
     record FindUnreachableRouters() implements Query<OneWayPartition.UnreachableRouters> {}
 
-    // Recovery after a forced recovery.
+    // Repairs after a forced recovery.
 
     /** Checks whether Docker listens on the gossip port. */
     record CheckGossipPort() implements Query<Boolean> {}
@@ -263,7 +263,7 @@ public sealed interface Query<T> {
     // The paths that client traffic takes. See Measurements.
 
     /**
-     * Probes the TCP ports by which the hosts are compared.
+     * Probes the published TCP ports that decide which host should own a VIP. See {@link Measurements}.
      *
      * @param hosts the other hosts to connect to
      * @param own this host's own addresses. For these, a port has a result only if connections to it end at the

@@ -61,6 +61,7 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
             case INACTIVE -> poll.wasUnchangedFor(INACTIVE_DEBOUNCE) ? INITIAL : this;
             case HAS_LEADER -> updateWithLeader(poll, forcedByOthers, world);
             default -> {
+                // Without a leader, the state stays the same unless the node has a new id.
                 boolean sameNode =
                         snapshot.nodeId().isEmpty() || snapshot.nodeId().equals(nodeId);
                 yield sameNode ? this : withoutData(snapshot.nodeId(), /* clusterId= */ Optional.empty());
@@ -79,6 +80,7 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
         long ownEpoch = forcedByOthers && wasJustified(snapshot, world)
                 ? Math.min(version.epoch() + 1, StateVersion.MAX_EPOCH)
                 : world.history().forcedEpoch(world.nodeId());
+        // The leader knows its epoch firsthand. A follower adopts the epoch that the leader's agent reports.
         long observedEpoch = snapshot.selfIsLeader() ? ownEpoch : epochOfLeader(poll, cluster, world.peers());
         long epoch = Math.max(previous.version.epoch(), observedEpoch);
         // A forced recovery may continue from older state, so the index of the previous epoch does not carry over.

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  * The reasons for this host to act on the Swarm: it is the VRRP MASTER, or other agents have asked it to do something.
  * Part of the {@link World}.
  *
- * @param masterSince since when this host has owned a VIP, if it owns one
+ * @param masterSince when this host became MASTER; empty if it owns no VIP
  * @param peerRequests the latest request of each type from each agent. A request expires unless the agent repeats it
  */
 public record Responsibilities(Optional<Timestamp> masterSince, List<Timed<Observation.PeerRequested>> peerRequests) {

@@ -45,9 +45,10 @@ public interface Rule {
     }
 
     /**
-     * Returns the plan to follow until another agent's report clears the action, or empty if the action is cleared or
-     * needs no clearance. This is the counterpart of {@link #consentQuery} for a request that is made in this agent's
-     * own report.
+     * Returns the plan to follow until another agent has approved the action, or empty if the action is approved or
+     * needs no approval. Unlike with {@link #consentQuery}, the request and the approval (the <em>clearance</em>) are
+     * part of the reports that the agents exchange every second. For example, an agent asks for its node to be drained
+     * before it restarts Docker.
      */
     default Optional<Plan> awaitClearance(Plan.Act action, World world) {
         return Optional.empty();

@@ -12,13 +12,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Measures for how long the tasks of a replica have been starting without any of them reaching the state "running".
+ * Measures how long a replica has been failing to start. A <em>series</em> is a succession of tasks for one replica (a
+ * "slot" in Swarm), none of which has reached the state "running".
  *
- * <p>Docker's task list cannot answer that. If a health check never passes and the program exits with status 0 on
- * SIGTERM, Docker lists each task as complete and without an error, just like a successful run of a job. It also keeps
- * only the last five tasks, which may cover just a few minutes.
+ * <p>Docker's task list does not show that duration. If a health check never passes and the program exits with status 0
+ * on SIGTERM, Docker lists each task as complete and without an error, just like a successful run of a job. It also
+ * keeps only the last five tasks, which may cover just a few minutes.
  *
- * @param bySlot the series of such tasks, by {@link SwarmTask#serviceSlotKey}
+ * @param bySlot the current series of each replica, by {@link SwarmTask#serviceSlotKey}
  */
 public record SlowStarts(Map<String, Series> bySlot) {
     static final SlowStarts EMPTY = new SlowStarts(Map.of());
@@ -56,6 +57,7 @@ public record SlowStarts(Map<String, Series> bySlot) {
                 .filter(task -> task.isWanted() && !ENDS_SERIES.contains(task.state()))
                 .toList();
         Set<String> slots = unstarted.stream().map(SwarmTask::serviceSlotKey).collect(Collectors.toSet());
+        // Drop the series that have ended. Then begin or extend one for each task that is slow to start.
         Map<String, Series> next = new HashMap<>(bySlot);
         next.keySet().retainAll(slots);
         next.values().removeIf(series -> series.lastSeen().hasReachedAge(MAX_GAP, now));

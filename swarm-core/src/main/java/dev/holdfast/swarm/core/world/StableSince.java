@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Records since when the Swarm's nodes and services have been unchanged. A change takes a while to reach every
- * Docker daemon, so service checks wait until the Swarm has been stable for some time.
+ * Records when the Swarm's nodes and services last changed. A change takes a while to reach every Docker daemon, so
+ * service checks wait until the Swarm has been stable for some time.
  *
  * @param readyNodes the ids of the ready nodes; empty while there is no leader
  * @param runningServices the ids of the services that have a running task

@@ -28,7 +28,10 @@ public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp s
     /** If Docker still has a leader after this time, only the agents are down and the managers are fine. */
     private static final Duration SUSPICION_TIMEOUT = Duration.ofMinutes(1);
 
-    /** Returns the suspicion if this node is a manager, and the managers that remain have just lost their majority. */
+    /**
+     * Detects a probable loss of the quorum. The result is present if this node is a manager, the agent of another
+     * manager has just stopped reporting, and the remaining managers are not a majority.
+     */
     public static Optional<SuspectedQuorumLoss> detect(World world) {
         if (world.peers().all().stream().noneMatch(peer -> hasJustStoppedReporting(peer, world.now()))) {
             return Optional.empty();
@@ -37,6 +40,7 @@ public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp s
         List<Timestamp> lastReportTimes = new ArrayList<>();
         for (Manager manager : world.otherManagers()) {
             Optional<KnownPeers.Peer> agent = world.peers().findByManager(manager);
+            // Judge a manager by its agent's reports, or by Docker's list of managers if it has no known agent.
             boolean unreachable =
                     agent.map(peer -> isReportOverdue(peer, world.now())).orElse(!manager.isReachable());
             if (unreachable) {
@@ -57,7 +61,10 @@ public record SuspectedQuorumLoss(List<Manager> unreachableManagers, Timestamp s
         return peer.reportedAt().hasReachedAge(KnownPeers.PRESENCE_TIMEOUT, now);
     }
 
-    /** Ignores an announced shutdown, because a manager can keep running without its agent. */
+    /**
+     * Returns whether the peer has unexpectedly stopped reporting within {@link #SUSPICION_TIMEOUT}. An agent that
+     * announced its shutdown does not count, because its Swarm manager may well keep running without it.
+     */
     private static boolean hasJustStoppedReporting(KnownPeers.Peer peer, Timestamp now) {
         return peer.shutDownAt().isEmpty()
                 && isReportOverdue(peer, now)

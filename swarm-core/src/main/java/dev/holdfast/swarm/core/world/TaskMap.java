@@ -76,8 +76,8 @@ public record TaskMap(
      * @param version the version index of the node object
      * @param active whether the node is neither drained nor paused
      * @param firstListedAt when this agent first observed the node
-     * @param drainedSince since when the node has been drained
-     * @param downSince since when the leader has listed the node as not ready
+     * @param drainedSince when the node was drained; empty unless it is drained
+     * @param downSince when the leader first listed the node as not ready; empty while it is ready
      */
     public record Node(
             String id,
@@ -272,6 +272,7 @@ public record TaskMap(
             DataLocation previousLocation = previous.map(Service::dataLocation).orElse(DataLocation.NONE);
             DataLocation location =
                     findDataLocation(spec.id(), runningOn, reports).orElse(previousLocation);
+            // Without placement constraints, every node is eligible.
             boolean mayStartHere = thisNodeIsActive
                     && nodeId.filter(eligibleNodes.orElse(nodes.keySet())::contains)
                             .isPresent();
@@ -359,7 +360,10 @@ public record TaskMap(
                         && now.isBefore(node.downSince().get().plus(RESCHEDULE_TIMEOUT)));
     }
 
-    /** Returns the nodes with a starting task. A service that failed recently has none, as it may never come up. */
+    /**
+     * Returns the nodes with a starting task. The result is empty if one of the service's tasks has failed recently,
+     * because the new task may never run either.
+     */
     private static Set<String> startingNodes(List<SwarmTask> tasks) {
         Instant latest = tasks.stream()
                 .map(SwarmTask::timestamp)

@@ -20,19 +20,21 @@ import java.util.stream.Collectors;
  * @param leaderWait how long the Swarm has been without a leader
  * @param probeHistory the results of probing the other managers
  * @param operatorRequest the phase of a running {@code holdfast heal now}
- * @param pendingActions the actions that the rules propose, and since when without interruption
- * @param refusals the reasons why rules refuse to act, and since when
+ * @param pendingActions the actions that the rules propose, each with the time at which its uninterrupted proposal
+ *     began
+ * @param refusals the reasons why rules refuse to act, each with the time at which the refusal began
  * @param addressTracking how well this host can serve its VIPs
  * @param measurements the results of probing the published ports
  * @param signsOfLife when nodes and services were last known to be alive
  * @param nodeTimers how long each node has had its health and membership
  * @param stableSince how long the nodes and services have been unchanged
  * @param partition whether this manager may be on the wrong side of a network partition
- * @param seenInGossip by agent, when its host was last among this daemon's gossip peers, with a leader and no repair
- *     under way
+ * @param seenInGossip for each agent that has run a forced recovery, when its host was last seen among this daemon's
+ *     gossip peers while that agent had a leader and was running no cluster-wide action
  * @param droppedFromGossip whether this daemon had {@linkplain Gossip#hasDroppedItself dropped itself} when it last
  *     listed any gossip peer
- * @param seenWithContainers by the id of a cordoned node, when its agent last listed a task's container
+ * @param seenWithContainers for each node that Holdfast has paused or drained (cordoned), by node id, when its agent
+ *     last reported a running service container
  * @param slowStarts how long tasks have been starting without ever running
  */
 public record TransientState(
@@ -73,7 +75,7 @@ public record TransientState(
                 SlowStarts.EMPTY);
     }
 
-    /** Returns since when a rule has been proposing the action, or {@code now} if the proposal is new. */
+    /** Returns when a rule began to propose the action, or {@code now} if the proposal is new. */
     public Timestamp pendingSince(Plan.Act act, Timestamp now) {
         return pendingActions.stream()
                 .filter(pending -> pending.value().isSameDecision(act))
@@ -100,9 +102,9 @@ public record TransientState(
                 nodeTimers.update(observation),
                 stableSince.update(observation, world),
                 partition.update(observation, world),
-                listsGossip ? updateGossip(world) : seenInGossip,
+                listsGossip ? updateSeenInGossip(world) : seenInGossip,
                 listsGossip ? isStillDropped(world.gossip()) : droppedFromGossip,
-                listsServices ? updateContainers(world) : seenWithContainers,
+                listsServices ? updateSeenWithContainers(world) : seenWithContainers,
                 listsServices ? slowStarts.update(world) : slowStarts);
     }
 
@@ -135,7 +137,7 @@ public record TransientState(
                 .collect(Collectors.toMap(reason -> reason, reason -> refusals.getOrDefault(reason, now)));
     }
 
-    private Map<String, Timestamp> updateContainers(World world) {
+    private Map<String, Timestamp> updateSeenWithContainers(World world) {
         Map<String, Timestamp> seen = new HashMap<>(seenWithContainers);
         world.nodes().stream()
                 .filter(SwarmNode::isCordoned)
@@ -144,7 +146,7 @@ public record TransientState(
         return seen;
     }
 
-    private Map<String, Timestamp> updateGossip(World world) {
+    private Map<String, Timestamp> updateSeenInGossip(World world) {
 
         Map<String, Timestamp> seen = new HashMap<>(seenInGossip);
         world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
