@@ -70,6 +70,7 @@ public final class AgentCluster {
                 .formatted(host.writeSecret("peers", "a secret of more than thirty-two bytes\n"));
     }
 
+    /** Runs {@code holdfast init} or {@code holdfast join} on the host, which generates its holdfast.conf. */
     private static void setUp(Host host, String... arguments) {
         List<String> command = new ArrayList<>(List.of(AgentProcess.executable().toString()));
         command.addAll(List.of(arguments));

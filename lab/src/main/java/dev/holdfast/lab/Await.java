@@ -16,10 +16,13 @@ public final class Await {
      */
     public static final Duration LIMIT = Duration.ofMinutes(3);
 
+    /** For this long, {@link #until} uses the quick poll interval. After that, it uses the slow one. */
     private static final long FIRST_SECOND_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long QUICK_POLL_NANOS = Duration.ofMillis(10).toNanos();
+    /** The longest pause between two polls of {@link #until}, however long the condition takes to evaluate. */
     private static final long LONGEST_POLL_NANOS = Duration.ofMillis(750).toNanos();
-    private static final long LONGEST_WATCH_NANOS = Duration.ofMillis(250).toNanos();
+    /** The longest pause between two polls of {@link #holdsFor}. */
+    private static final long LONGEST_HOLDS_FOR_POLL_NANOS = Duration.ofMillis(250).toNanos();
     private static final long SLOW_POLL_NANOS = Duration.ofMillis(50).toNanos();
 
     private Await() {}
@@ -92,7 +95,7 @@ public final class Await {
             }
             // Poll more often than until() does, because a brief violation between two polls would be missed.
             LockSupport.parkNanos(
-                    Math.clamp(3 * (System.nanoTime() - pollStart), SLOW_POLL_NANOS, LONGEST_WATCH_NANOS));
+                    Math.clamp(3 * (System.nanoTime() - pollStart), SLOW_POLL_NANOS, LONGEST_HOLDS_FOR_POLL_NANOS));
         }
     }
 

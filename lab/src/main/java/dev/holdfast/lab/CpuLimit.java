@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 /** A cgroup that limits the CPU time of its processes, to simulate a small or busy host. */
 public final class CpuLimit {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
-    private static final boolean VERSION_2 = Files.exists(ROOT.resolve("cgroup.controllers"));
+    private static final boolean IS_CGROUP_V2 = Files.exists(ROOT.resolve("cgroup.controllers"));
     /** The kernel's default period for CPU bandwidth control. */
     private static final int PERIOD_MICROS = 100_000;
 
@@ -16,16 +16,16 @@ public final class CpuLimit {
 
     /** Creates the cgroup, which is removed when the lab is closed. */
     public CpuLimit(Lab lab, String name, double cores) {
-        Path parent = (VERSION_2 ? ROOT : ROOT.resolve("cpu")).resolve(lab.cgroup());
+        Path parent = (IS_CGROUP_V2 ? ROOT : ROOT.resolve("cpu")).resolve(lab.cgroup());
         group = parent.resolve("limit-" + name);
         try {
             Files.createDirectories(group);
-            if (VERSION_2) {
+            if (IS_CGROUP_V2) {
                 Files.writeString(ROOT.resolve("cgroup.subtree_control"), "+cpu");
                 Files.writeString(parent.resolve("cgroup.subtree_control"), "+cpu");
             }
             Files.writeString(
-                    group.resolve(VERSION_2 ? "cpu.max" : "cpu.cfs_quota_us"),
+                    group.resolve(IS_CGROUP_V2 ? "cpu.max" : "cpu.cfs_quota_us"),
                     Long.toString(Math.round(cores * PERIOD_MICROS)));
         } catch (IOException e) {
             throw new LabException("cannot limit the CPU time in " + group + ": " + e, e);

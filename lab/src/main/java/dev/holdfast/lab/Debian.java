@@ -43,6 +43,12 @@ final class Debian implements AutoCloseable {
                 """.formatted(socket.getParent(), socket.getFileName()));
     }
 
+    /**
+     * Boots the system. The script mounts an overlay root with the kernel's file systems, switches to it, and executes
+     * systemd.
+     *
+     * @param mounts additional shell commands, which run in the new root directory just before the switch
+     */
     private static Debian boot(Host host, Lab lab, Path root, String mounts) {
         Path directory = host.directory().resolve("debian");
         Path group = unifiedGroups().resolve(lab.cgroup()).resolve(host.name());
@@ -103,6 +109,7 @@ final class Debian implements AutoCloseable {
         return debian;
     }
 
+    /** Returns the mount point of the cgroup v2 hierarchy. */
     private static Path unifiedGroups() {
         try {
             return Files.readAllLines(Path.of("/proc/mounts")).stream()
@@ -163,6 +170,7 @@ final class Debian implements AutoCloseable {
                 "DEBIAN_FRONTEND=noninteractive");
     }
 
+    /** Returns the PID of systemd as this machine sees it, or an empty string until {@code unshare} has forked it. */
     private String initPid() {
         String pid = Long.toString(process.pid());
         try {

@@ -82,6 +82,7 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
         }
     }
 
+    /** Returns whether the engine responds to a ping within 2 s. */
     boolean answers() {
         try {
             return Http.get(socket, "/_ping", 2_000).status() == 200;
@@ -90,6 +91,7 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
         }
     }
 
+    /** Builds {@link Dockerd#IMAGE} from this machine's BusyBox, and imports it into the engine. */
     synchronized void importImage() {
         Path root = directory.resolve("root");
         try {

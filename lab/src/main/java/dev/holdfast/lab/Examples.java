@@ -59,6 +59,11 @@ public final class Examples {
                 .forEach(ProcessHandle::destroyForcibly);
     }
 
+    /**
+     * Builds an image from the test image's files plus one of this machine's programs and its shared libraries.
+     *
+     * @param options additional options for {@code docker import}
+     */
     static void makeImage(Dockerd engine, String program, String image, String options) {
         shell(engine, """
             cp -a engine/root %1$s && cd %1$s
@@ -74,6 +79,7 @@ public final class Examples {
             """.formatted(program, image, options));
     }
 
+    /** Runs a script on the engine's host, with {@code DOCKER_HOST} and the examples' {@code ADDRESS} variable set. */
     static void shell(Dockerd engine, String script) {
         engine.host()
                 .exec(Await.LIMIT, "env", "DOCKER_HOST=" + engine.url(), "ADDRESS=" + ADDRESS, "sh", "-ec", script);

@@ -79,6 +79,7 @@ public final class Lab implements AutoCloseable {
         return lab;
     }
 
+    /** Picks an unused four-character ID, and claims it by creating the lab's directory. */
     private static Lab reserve(String purpose) {
         Path base = base();
         while (true) {
@@ -316,6 +317,7 @@ public final class Lab implements AutoCloseable {
             printed = List.copyOf(processes);
         }
         for (LabProcess process : printed) {
+            // Skip the address monitors of VipWatch.
             if (process.name().contains("monitor")) {
                 continue;
             }
@@ -394,6 +396,7 @@ public final class Lab implements AutoCloseable {
         return owners;
     }
 
+    /** Returns the JVM that created the lab, or empty if it has exited. */
     private static Optional<ProcessHandle> owner(Path labDirectory) {
         String[] words = ownerRecord(labDirectory).split(" ", -1);
         if (words.length < 3) {
@@ -404,6 +407,7 @@ public final class Lab implements AutoCloseable {
         return startTicks(pid).equals(words[1]) ? ProcessHandle.of(pid) : Optional.empty();
     }
 
+    /** Returns the owner file's line, {@code PID START_TICKS PURPOSE}, or an empty string if it is unreadable. */
     private static String ownerRecord(Path labDirectory) {
         try {
             return Files.readString(labDirectory.resolve(OWNER_FILE)).strip();

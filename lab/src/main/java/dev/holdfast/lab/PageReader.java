@@ -12,7 +12,10 @@ import java.util.concurrent.locks.LockSupport;
 
 /** A client that requests a web page periodically, each time on a new connection, and measures the outages. */
 public final class PageReader implements AutoCloseable {
-    /** Shorter than TCP's one-second SYN retransmission, so that a reading reflects the moment at which it began. */
+    /**
+     * The request timeout. TCP retransmits a lost SYN after one second, so with a longer timeout, a request that began
+     * during an outage could still succeed.
+     */
     private static final Duration LIMIT = Duration.ofMillis(900);
 
     private final InetSocketAddress server;
@@ -46,6 +49,7 @@ public final class PageReader implements AutoCloseable {
             for (int i = 0; i < readings.size(); i++) {
                 Reading reading = readings.get(i);
                 gap |= !reading.good();
+                // A good reading ends the current gap. So does the last reading, if the page is still unavailable.
                 if (reading.good() || i == readings.size() - 1) {
                     Duration length = gap ? Duration.between(lastGood, reading.begun()) : Duration.ZERO;
                     total = total.plus(length);

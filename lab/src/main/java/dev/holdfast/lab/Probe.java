@@ -28,7 +28,9 @@ public final class Probe implements AutoCloseable {
     private final DatagramSocket socket;
     private final Map<String, String> hostByAddress;
     private final List<Echo> echoes = new ArrayList<>();
+    /** All requests so far, by sequence number. */
     private final Map<Integer, Request> requests = new ConcurrentHashMap<>();
+    /** The name of the host that answered each request, by sequence number. */
     private final ConcurrentSkipListMap<Integer, String> responders = new ConcurrentSkipListMap<>();
     private volatile boolean running = true;
 

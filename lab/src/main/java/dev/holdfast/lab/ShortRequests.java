@@ -63,6 +63,7 @@ public final class ShortRequests implements AutoCloseable {
                 served.get() - servedBefore, failed.get() - failedBefore, Duration.ofNanos(longestGapNanos.get()));
     }
 
+    /** Waits for two timeouts' worth of successes, so that earlier requests have either completed or failed. */
     private void awaitResponses() {
         long enough = served.get() + 2 * LIMIT.dividedBy(PERIOD);
         Await.until("the client to be served", Duration.ofMinutes(1), () -> served.get() >= enough);

@@ -241,6 +241,7 @@ public final class Swarm {
                     // The interrupted attempt took effect after all.
                     return "";
                 }
+                // Returning null makes Await try again.
                 if (ELECTION.matcher(error).find()) {
                     return null;
                 }

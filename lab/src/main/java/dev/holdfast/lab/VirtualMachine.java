@@ -31,6 +31,7 @@ public final class VirtualMachine extends Engine {
     /** The first request to Docker has to wait until systemd has started it. */
     private static final Duration BOOT_LIMIT = Duration.ofMinutes(5);
 
+    /** Turns the host's namespace into a bridge for the guest's LAN interface, and adds the control interface. */
     private static final String BRIDGE_TO_SWITCH = """
             for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e $file ] || echo 0 >$file; done
             ip -batch - <<END
@@ -45,6 +46,7 @@ public final class VirtualMachine extends Engine {
             END
             """;
 
+    /** The processes of one boot: the guest's kernel, and the relay from the local socket to the guest's Docker. */
     private record Boot(LabProcess kernel, LabProcess dockerRelay) {}
 
     private final Path kernel;
@@ -185,6 +187,7 @@ public final class VirtualMachine extends Engine {
                 return new String(shell.getInputStream().readAllBytes(), UTF_8);
             }
         });
+        // The guest's shell service appends the exit status to the output, on a line of its own.
         String success = "\n0\n";
         if (!response.endsWith(success)) {
             throw new LabException(

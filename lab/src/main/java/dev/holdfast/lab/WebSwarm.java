@@ -5,6 +5,7 @@ import java.util.List;
 
 /** A web server on port 80 of every node, which can be made to stop listening while its container keeps running. */
 public final class WebSwarm {
+    /** Keeps httpd running, except while the file {@code /off} exists. Its PID is in {@code /pid}. */
     private static final String SERVER =
             "hostname >/index.html; while :; do [ -e /off ] || { httpd -f -h / & echo $! >/pid; wait; }; sleep 1; done";
 

@@ -18,13 +18,16 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The entry point of self-healing: runs the {@link Reconciler} on a background thread until it is closed. */
+/**
+ * The entry point of self-healing: runs the {@link Reconciler} on a background thread until it is closed. Each
+ * iteration of that loop is a <em>round</em>, in which the reconciler evaluates its rules once.
+ */
 public final class SwarmHealer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
     private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
 
-    /** Most queries complete within this time, so that a single round handles all their results. */
+    /** The minimum pause between rounds. Most queries complete within it, so one round handles all their results. */
     private static final Duration MIN_ROUND_INTERVAL = Duration.ofMillis(20);
 
     /** Uses platform threads, because a hanging disk would block the carriers of all virtual threads. */

@@ -58,6 +58,7 @@ record AddressEvents() implements Benchmark {
             Site site = Site.start(lab, lab.gateway(), engines, contender, Examples.ADDRESS);
             engines.forEach(Examples::awaitHealthy);
 
+            // Freeze the MASTER's VRRP daemon for 1.5 s, which is too short to justify a failover.
             Reading freeze = site.movesDuring(() -> {
                 for (int i = 0; i < plan.handovers(); i++) {
                     LabProcess router = site.routers().get(engines.indexOf(site.owner()));
@@ -67,12 +68,14 @@ record AddressEvents() implements Benchmark {
                     sleep(Duration.ofSeconds(3));
                 }
             });
+            // Make the health check fail on both hosts, while the containers keep serving.
             ShortRequests.Tally broken = site.client().during(() -> {
                 engines.forEach(engine -> engine.docker("exec", "app", "busybox", "touch", "/sick"));
                 sleep(Duration.ofSeconds(20));
             });
             engines.forEach(engine -> engine.docker("exec", "app", "busybox", "rm", "/sick"));
             engines.forEach(Examples::awaitHealthy);
+            // Recreate each container in turn, as an upgrade would, starting on the VIP's owner.
             ShortRequests.Tally recreated = site.client().during(() -> {
                 for (Dockerd engine : site.owner().equals(engines.getFirst()) ? engines : engines.reversed()) {
                     engine.docker("rm", "-f", "app");
@@ -113,6 +116,7 @@ record AddressEvents() implements Benchmark {
             WebSwarm web = new WebSwarm(cluster.engines(), cluster.gateway());
             Site site = Site.start(lab, cluster.gateway(), cluster.engines(), contender, AgentCluster.VIP);
             List<Double> gaps = new ArrayList<>();
+            // Close port 80 on the VIP's owner while another published port stays open there, and measure the downtime.
             // An even number of failovers returns the VIP to the host with the highest priority.
             for (int i = 0; i < 2 * plan.handovers(); i++) {
                 Dockerd owner = site.owner();
@@ -125,6 +129,7 @@ record AddressEvents() implements Benchmark {
                 sleep(Duration.ofSeconds(5));
             }
             cluster.managers().getFirst().docker("service", "rm", "exporter");
+            // Unplug the VIP's owner, and count how often the VIP moves after the cable is plugged back in.
             Link cable = site.owner().host().link();
             cable.unplug();
             sleep(Duration.ofSeconds(25));
@@ -144,7 +149,11 @@ record AddressEvents() implements Benchmark {
         return tally.failed() + " failed, longest wait " + tally.longestGap().toMillis() + " ms";
     }
 
-    /** The contender running on every engine's host, and a client that sends requests to their VIP. */
+    /**
+     * The contender running on every engine's host, and a client that sends requests to their VIP.
+     *
+     * @param routers the process of Holdfast or keepalived on each host, in the order of the engines
+     */
     private record Site(List<Dockerd> engines, List<LabProcess> routers, String address, ShortRequests client) {
         static Site start(Lab lab, Host clientHost, List<Dockerd> engines, Contender contender, String address) {
             AgentCluster joined = new AgentCluster();
@@ -177,6 +186,7 @@ record AddressEvents() implements Benchmark {
                             .orElse(null));
         }
 
+        /** Runs the event, and returns the number of failovers that it caused. */
         Reading movesDuring(Runnable event) {
             long before = failovers();
             ShortRequests.Tally tally = client.during(event);

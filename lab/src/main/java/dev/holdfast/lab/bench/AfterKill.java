@@ -13,8 +13,9 @@ record AfterKill() implements Benchmark {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     /**
-     * The goal. The VIP's lifetime is Master_Down_Interval rounded up to 4 s, and the kernel may notice its expiry up
-     * to half a second late.
+     * The goal. Holdfast adds the VIP with a limited lifetime, which it keeps renewing, so the kernel removes the VIP
+     * if the agent dies. That lifetime is Master_Down_Interval rounded up to 4 s, and the kernel may notice its expiry
+     * up to half a second late.
      */
     private static final double LIMIT_SECONDS = 4.5;
 

@@ -17,8 +17,11 @@ import java.util.function.Function;
 record Failover(int intervalMillis, boolean fresh) implements Benchmark {
     private static final double LIMIT_MILLIS = 2;
 
-    /** The time allowed for startup. It equals six advertisements at 100 ms, so that faster intervals get as long. */
-    private static final Duration STARTED = Duration.ofMillis(600);
+    /**
+     * How long newly started processes run before the link is cut. It equals six advertisements at 100 ms, and is fixed
+     * so that a shorter advertisement interval does not leave less time for startup.
+     */
+    private static final Duration STARTUP_TIME = Duration.ofMillis(600);
 
     @Override
     public String key() {
@@ -78,7 +81,7 @@ record Failover(int intervalMillis, boolean fresh) implements Benchmark {
                 // With a short interval, the cut could come while the successor is still starting. StartUp measures
                 // that separately.
                 pair.awaitListening();
-                Pair.sleep(STARTED);
+                Pair.sleep(STARTUP_TIME);
             }
             List<Trial> trials = new ArrayList<>();
             for (int i = 0; i < count; i++) {
@@ -88,6 +91,7 @@ record Failover(int intervalMillis, boolean fresh) implements Benchmark {
         }
     }
 
+    /** Returns the p50, p99 and maximum of one delay of the trials, under keys that start with the event's name. */
     private static Map<String, Reading> readings(
             String event, List<Trial> trials, Function<Trial, Double> part, String note) {
         List<Double> samples = trials.stream().map(part).toList();

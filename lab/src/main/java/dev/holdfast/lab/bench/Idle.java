@@ -92,6 +92,7 @@ record Idle(int hosts) implements Benchmark {
         }
     }
 
+    /** Measures the process's CPU usage for a minute, as a percentage of one core. */
     private static Reading watch(long pid) {
         Usage before = Usage.of(pid);
         Pair.sleep(WATCH);

@@ -71,7 +71,10 @@ record ManagersLost(int managers, int lost) implements Benchmark {
     /**
      * The result of one trial.
      *
+     * @param forces the number of forced recoveries
      * @param leader the seconds until the Swarm had a leader again, or infinity if it never did
+     * @param managers the number of reachable managers at the end
+     * @param leaders the number of leaders at the end; more than one is a split-brain
      * @param objects how many services, secrets, configs and networks were lost
      */
     private record Trial(int forces, double leader, int managers, int leaders, int objects) {}
@@ -134,6 +137,7 @@ record ManagersLost(int managers, int lost) implements Benchmark {
         return value.orElse(Double.NaN);
     }
 
+    /** Disconnects the managers, waits for a new leader, reconnects them, and inspects the Swarm after a delay. */
     private Trial trial(Contender contender, Lab lab, Duration watch) {
         SwarmCluster cluster = SwarmCluster.start(lab, managers, 0);
         moveServiceTo(cluster.managers().getFirst());
@@ -180,6 +184,7 @@ record ManagersLost(int managers, int lost) implements Benchmark {
      * would wait ten minutes for the lost hosts.
      */
     private static void moveServiceTo(Dockerd engine) {
+        // Add a constraint to move the task, and then remove it, so that Swarm is free to reschedule the service.
         for (String change : List.of("--constraint-add", "--constraint-rm")) {
             engine.docker(
                     "service",

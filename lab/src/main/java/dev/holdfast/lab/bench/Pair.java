@@ -58,7 +58,10 @@ final class Pair implements AutoCloseable {
                 () -> held(high) == config.instances() && held(low) == 0);
     }
 
-    /** Waits until {@code low} can receive advertisements, which is when it has joined the group 224.0.0.18. */
+    /**
+     * Waits until {@code low} can receive advertisements, which is when it has joined the group 224.0.0.18. The kernel
+     * lists that group as {@code 120000E0}, in little-endian hexadecimal.
+     */
     void awaitListening() {
         Await.until(
                 low + " to join the VRRP multicast group",

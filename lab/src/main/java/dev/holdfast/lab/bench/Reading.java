@@ -16,6 +16,7 @@ record Reading(OptionalDouble value, String note, List<Double> samples) {
         return new Reading(OptionalDouble.of(value), "", List.of());
     }
 
+    /** Returns a reading for a metric that could not be measured. */
     static Reading none(String why) {
         return new Reading(OptionalDouble.empty(), why, List.of());
     }
@@ -33,6 +34,7 @@ record Reading(OptionalDouble value, String note, List<Double> samples) {
         return new Reading(value, remark, samples);
     }
 
+    /** Appends the value of an earlier Holdfast build, and the ratio to that value, to the note. */
     Reading comparedWith(Reading baseline) {
         if (value.isEmpty() || baseline.value.isEmpty()) {
             return this;

@@ -50,31 +50,32 @@ record Report(
         }
     }
 
+    /** Converts one benchmark, which the JSON format calls a "figure", with the readings of each of its metrics. */
     private static ObjectNode benchmark(Result result) {
         ObjectNode node = JSON.createObjectNode();
         node.put("figure", result.benchmark().key());
         node.put("title", result.benchmark().title());
         ArrayNode metrics = node.putArray("metrics");
         for (Metric metric : result.benchmark().metrics()) {
-            ObjectNode line = metrics.addObject();
-            line.put("metric", metric.key());
-            line.put("label", metric.label());
-            line.put("unit", metric.unit());
+            ObjectNode metricNode = metrics.addObject();
+            metricNode.put("metric", metric.key());
+            metricNode.put("label", metric.label());
+            metricNode.put("unit", metric.unit());
             for (Contender contender : Contender.values()) {
                 Reading reading = result.reading(contender, metric);
-                ObjectNode read = line.putObject(contender.label());
-                put(read, "value", reading.value());
+                ObjectNode readingNode = metricNode.putObject(contender.label());
+                put(readingNode, "value", reading.value());
                 if (!reading.note().isEmpty()) {
-                    read.put("note", reading.note());
+                    readingNode.put("note", reading.note());
                 }
                 if (!reading.samples().isEmpty()) {
-                    ArrayNode samples = read.putArray("samples");
+                    ArrayNode samples = readingNode.putArray("samples");
                     reading.samples().forEach(samples::add);
                 }
             }
-            put(line, "ratio", result.ratio(metric));
-            line.put("goal", metric.goal().text());
-            line.put("verdict", result.verdict(metric).label());
+            put(metricNode, "ratio", result.ratio(metric));
+            metricNode.put("goal", metric.goal().text());
+            metricNode.put("verdict", result.verdict(metric).label());
         }
         return node;
     }

@@ -22,10 +22,12 @@ record RouterConfig(int version, int intervalMillis, int priority, int instances
     /** The priority of the address owner, which becomes MASTER immediately (RFC 9568, section 6.4.1). */
     static final int OWNER = 255;
 
+    /** Returns a configuration with a single virtual router. */
     static RouterConfig one(int version, int intervalMillis, int priority) {
         return new RouterConfig(version, intervalMillis, priority, 1, false);
     }
 
+    /** Returns a copy with the given number of virtual routers. */
     RouterConfig times(int howMany) {
         return new RouterConfig(version, intervalMillis, priority, howMany, clustered);
     }

@@ -65,6 +65,7 @@ record ServiceAddress() implements Benchmark {
         }
     }
 
+    /** Runs the event several times, and returns the number of failed requests per 10,000. */
     private static Reading failures(Supplier<ShortRequests.Tally> event, int times) {
         List<ShortRequests.Tally> tallies = Stream.generate(event).limit(times).toList();
         long failed = tallies.stream().mapToLong(ShortRequests.Tally::failed).sum();

@@ -15,8 +15,9 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Measures downtime and lost writes when the shop loses two of its three hosts, including the MASTER. Each metric has
- * two rows, which compare the same Holdfast run with plain keepalived and with keepalived plus the recovery script.
+ * Measures downtime and lost writes when the sample shop (see {@link ShopScenario}) loses two of its three hosts,
+ * including the MASTER. Each quantity has two rows, which compare the same Holdfast run with two baselines: plain
+ * keepalived, and keepalived with a notify script that forces a new cluster.
  */
 record ShopOutage(ShopEvent event) implements Benchmark {
     private static final Duration OUTAGE = Duration.ofMinutes(3);
@@ -24,6 +25,7 @@ record ShopOutage(ShopEvent event) implements Benchmark {
     private static final List<FailoverTool> BASELINES = List.of(FailoverTool.KEEPALIVED, FailoverTool.SCRIPT);
     private static final String NO_RESPONSE = "a store could not be read back";
 
+    /** A quantity to report. It becomes one {@link Metric} for each baseline. */
     private record Line(String key, String label, String unit, Goal goal, Function<ShopResult, Reading> reading) {
         Metric against(FailoverTool baseline) {
             boolean script = baseline == FailoverTool.SCRIPT;
@@ -46,6 +48,7 @@ record ShopOutage(ShopEvent event) implements Benchmark {
             outageOf(Store.REDIS),
             outageOf(Store.POSTGRES));
 
+    /** Counts the lost writes. If a store could not be read back, the count is only a lower bound. */
     private static Reading lost(ShopResult result) {
         int lost = result.sum(Orders.Count::lost);
         if (result.stores().size() < Store.values().length) {
@@ -87,6 +90,7 @@ record ShopOutage(ShopEvent event) implements Benchmark {
 
     @Override
     public Map<String, Reading> measure(Contender contender, Plan plan) {
+        // There is one result for each baseline. Holdfast runs only once, and its result appears in both rows.
         List<ShopResult> results = contender == Contender.HOLDFAST
                 ? Collections.nCopies(BASELINES.size(), trial(FailoverTool.HOLDFAST))
                 : BASELINES.parallelStream().map(this::trial).toList();

@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Measures failovers after the MASTER's link is cut silently.
+ * Measures failovers after the MASTER's link is cut silently, meaning that it drops all frames but keeps its carrier.
+ * The <em>successor</em> is the BACKUP that takes over.
  *
  * <p>The times are kernel timestamps from the successor's switch port: the last advertisement that the successor
  * received, and the first advertisement and ARP packet that it sent. A frame that the cut dropped never reaches that
@@ -87,6 +88,7 @@ final class SilentCut {
                                 && arp.senderIp().equals(RouterConfig.VIP))
                         .findFirst()
                         .orElse(null));
+        // The failover is due one Master_Down_Interval after the last advertisement that reached the successor.
         Instant due = sniffer.advertsFrom(Math.max(0, adverts - QUIET_ADVERTS)).stream()
                 .filter(advert ->
                         advert.source().equals(master.address()) && advert.at().isBefore(first.at()))

@@ -23,15 +23,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /**
- * Measures the cost of restarting the agent and of {@code holdfast status} under CPU limits. There are three managers,
- * of which only the first runs the proxy. A quarter of a core approximates a busy Raspberry Pi.
+ * Measures the cost of restarting the agent and of {@code holdfast status} under CPU limits. There are three managers.
+ * Only the first runs the web service {@code proxy}, so clients are served only while that host owns the VIP. A quarter
+ * of a core approximates a busy Raspberry Pi.
  */
 record SmallHost() implements Benchmark {
     /** Longer than the delay of any alert, so that every false alarm has time to fire. */
     private static final Duration WATCH_AFTER_BOOT = Duration.ofSeconds(150);
 
     /** The CPU limit for a restarted program. */
-    private enum Share {
+    private enum CpuShare {
         ALL("all cores", Runtime.getRuntime().availableProcessors()),
         HALF("half a core", 0.5),
         QUARTER("a quarter core", 0.25);
@@ -39,7 +40,7 @@ record SmallHost() implements Benchmark {
         final String label;
         final double cores;
 
-        Share(String label, double cores) {
+        CpuShare(String label, double cores) {
             this.label = label;
             this.cores = cores;
         }
@@ -65,13 +66,13 @@ record SmallHost() implements Benchmark {
         List<Metric> metrics = new ArrayList<>(List.of(
                 new Metric("listen", "CPU time until the agents' port listens", "s", none),
                 new Metric("status", "CPU time of holdfast status", "s", none)));
-        for (Share share : Share.values()) {
+        for (CpuShare share : CpuShare.values()) {
             metrics.add(new Metric(share.key("met"), share.label + ": time to connect to both peers", "s", none));
             metrics.add(new Metric(
                     share.key("wait"),
                     share.label + ": longest wait",
                     "s",
-                    share == Share.HALF ? new Goal.MarginOverKeepalived(1) : none));
+                    share == CpuShare.HALF ? new Goal.MarginOverKeepalived(1) : none));
         }
         metrics.add(new Metric(
                 "boot-messages", "a quarter core, all boot together: notifications", "", new Goal.AtMost(0)));
@@ -100,6 +101,7 @@ record SmallHost() implements Benchmark {
         return time.toMillis() / 1000.0;
     }
 
+    /** The Swarm under test, its client, and the samples that have been collected for each metric. */
     private static final class Site {
         final Map<String, List<Double>> samples = new HashMap<>();
         private final Lab lab;
@@ -125,14 +127,14 @@ record SmallHost() implements Benchmark {
             samples.computeIfAbsent(key, _ -> new ArrayList<>()).add(value);
         }
 
-        private void limit(Host host, Share share, LabProcess process) {
+        private void limit(Host host, CpuShare share, LabProcess process) {
             new CpuLimit(lab, host.name(), share.cores).add(process);
         }
 
         void measureKeepalived(Plan plan) {
             List<LabProcess> routers = new ArrayList<>();
             swarm.managers().forEach(engine -> routers.add(keepalived(engine.host(), routers.size())));
-            for (Share share : Share.values()) {
+            for (CpuShare share : CpuShare.values()) {
                 for (int i = 0; i < plan.restarts(); i++) {
                     ShortRequests.Tally tally = client.during(() -> {
                         routers.getFirst().signal("TERM");
@@ -156,44 +158,46 @@ record SmallHost() implements Benchmark {
             List<AgentProcess> agents = swarm.managers().stream()
                     .map(engine -> cluster.add(engine, ""))
                     .toList();
-            for (Share share : Share.values()) {
+            for (CpuShare share : CpuShare.values()) {
                 for (int i = 0; i < plan.restarts(); i++) {
                     add(
                             share.key("wait"),
                             seconds(client.during(() -> restart(agents.getFirst(), share))
                                     .longestGap()));
-                    if (share == Share.ALL) {
+                    if (share == CpuShare.ALL) {
                         add("status", cpuTimeOfStatus());
                     }
                 }
             }
             messages.clear();
             bootTogether(agents);
-            // The first election does not count. If another host won it, neither does the one move to the proxy's host.
-            long first = agents.stream().skip(1).anyMatch(agent -> failovers(agent) > 0) ? 2 : 1;
+            // Count only unnecessary failovers. The first election is expected. If another host won it, one more move
+            // is expected, to the proxy's host.
+            long expectedMoves = agents.stream().skip(1).anyMatch(agent -> failovers(agent) > 0) ? 2 : 1;
             add("boot-moves", (double)
-                    (agents.stream().mapToLong(Site::failovers).sum() - first));
+                    (agents.stream().mapToLong(Site::failovers).sum() - expectedMoves));
             add("boot-messages", messages.size());
             messages.forEach(title -> System.err.println("bench: notification after the boot: " + title));
         }
 
-        private void restart(AgentProcess agent, Share share) {
+        /** Restarts the agent under the CPU limit, and records how long it takes to connect to both peers. */
+        private void restart(AgentProcess agent, CpuShare share) {
             agent.terminate();
             Instant started = Instant.now();
             agent.relaunch();
             limit(proxy, share, agent.process());
             agent.process().awaitLine("Peers: listening", Await.LIMIT);
-            if (share == Share.ALL) {
+            if (share == CpuShare.ALL) {
                 add("listen", Usage.of(agent.process().pid()).cpuSeconds());
             }
             // Read the log, because querying the agent would use up its limited CPU time.
-            Instant met = Stream.of("m2", "m3")
+            Instant connected = Stream.of("m2", "m3")
                     .map(peer -> agent.process()
                             .awaitLine("Peers: connected to " + peer, Await.LIMIT)
                             .at())
                     .max(Instant::compareTo)
                     .orElseThrow();
-            add(share.key("met"), seconds(Duration.between(started, met)));
+            add(share.key("met"), seconds(Duration.between(started, connected)));
         }
 
         private double cpuTimeOfStatus() {
@@ -208,6 +212,9 @@ record SmallHost() implements Benchmark {
                     .sum();
         }
 
+        /**
+         * Restarts Docker and the agent on all hosts at once, as after a power failure, with a quarter core per agent.
+         */
         private void bootTogether(List<AgentProcess> agents) {
             agents.forEach(agent -> agent.process().kill());
             swarm.managers().forEach(Dockerd::stop);
@@ -217,7 +224,7 @@ record SmallHost() implements Benchmark {
                     () -> lab.ownersOf(AgentCluster.VIP).isEmpty());
             for (AgentProcess agent : agents) {
                 agent.relaunch();
-                limit(agent.host(), Share.QUARTER, agent.process());
+                limit(agent.host(), CpuShare.QUARTER, agent.process());
             }
             swarm.managers().parallelStream().forEach(engine -> engine.relaunch(lab));
             Pair.sleep(WATCH_AFTER_BOOT);

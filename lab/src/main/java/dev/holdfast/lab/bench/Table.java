@@ -76,6 +76,7 @@ final class Table {
         for (List<String> row : rows) {
             StringBuilder line = new StringBuilder();
             for (int i = 0; i < row.size(); i++) {
+                // Columns 1 to 3 hold the two values and their ratio, and are right-aligned.
                 boolean number = i > 0 && i < 4;
                 String cell = row.get(i);
                 String padding = row.size() > 1 ? " ".repeat(widths[i] - cell.length()) : "";

@@ -103,7 +103,12 @@ final class ChaosCluster {
     final Leftovers leftovers;
 
     private final List<ChaosHost> hosts;
+    /**
+     * The catalog's release number. It is an environment variable, so raising it makes Swarm replace the tasks.
+     * PostgreSQL and the collector share it.
+     */
     private int release;
+    /** The release number of Redis, which follows {@link #release} only while Redis is pinned. */
     private int redisRelease;
     private boolean redisIsPinned = true;
     private Optional<String> catalogHost = Optional.empty();
@@ -214,6 +219,7 @@ final class ChaosCluster {
         Await.until("a deploy", Await.LIMIT, () -> managers().stream().anyMatch(this::deploy));
     }
 
+    /** Runs {@code docker stack deploy} with the current values of the stack file's variables. */
     private boolean deploy(Engine manager) {
         List<String> command = new ArrayList<>(List.of("env", "IMAGE=" + Dockerd.IMAGE, "RELEASE=r" + release));
         command.add("REDIS_RELEASE=r" + redisRelease);

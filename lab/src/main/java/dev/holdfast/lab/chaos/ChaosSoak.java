@@ -17,8 +17,9 @@ import java.util.stream.LongStream;
 import picocli.CommandLine;
 
 /**
- * Implements {@code ./dev soak chaos}. Exits with 0 if every episode passed, with 1 if any failed, and with 2 on a
- * usage error.
+ * Implements {@code ./dev soak chaos}, which runs a series of <em>episodes</em>. Each episode performs a
+ * <em>recipe</em>, a list of {@link Step}s that inject and repair faults, and then checks that the cluster has
+ * recovered. Exits with 0 if every episode passed, with 1 if any failed, and with 2 on a usage error.
  */
 @CommandLine.Command(name = "./dev soak chaos [--engine trixie|sid]", sortOptions = false)
 public final class ChaosSoak implements Callable<Integer> {
@@ -96,6 +97,7 @@ public final class ChaosSoak implements Callable<Integer> {
             System.err.println("chaos: " + e.getMessage());
             return 2;
         }
+        // A failed episode may leave the cluster broken, so the remaining episodes get a new one.
         while (summary.episodes() < episodes.size()) {
             try (Lab lab = Lab.create("chaos")) {
                 lab.closeWithLab(() -> keepLogs(lab));
@@ -141,6 +143,8 @@ public final class ChaosSoak implements Callable<Integer> {
     private void runUntilFailure(Lab lab, List<List<Step>> episodes) {
         ChaosCluster cluster = new ChaosCluster(lab, createTestbed(lab), /* untidy= */ !tidy);
         Checker checker = new Checker(cluster);
+        // The stack file initially pins Redis. Remove that constraint, so that Redis is either unpinned or pinned by
+        // holdfast pin. With other tools, the constraint stays by default.
         if (unpinned || tool == FailoverTool.HOLDFAST) {
             cluster.unpinRedis();
             if (!unpinned) {

@@ -24,8 +24,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Checks the outcome of an episode from the outside, using a client, Docker and the notifications. It never queries an
- * agent, and any harm to the data fails the episode, whatever caused it.
+ * Checks the outcome of an {@link Episode} (one run of a fault scenario) from the outside, using a client, Docker and
+ * the notifications. It never queries an agent, and any harm to the data fails the episode, whatever caused it. In this
+ * class, a <em>fault</em> is any other symptom of an unhealthy cluster, and a <em>store</em> is one of the shop's
+ * databases.
  */
 final class Checker {
 
@@ -101,6 +103,8 @@ final class Checker {
         Instant lastStep = episode.lastStep();
         Instant lastFaulty = lastStep;
         List<String> seen = List.of();
+        // Poll until the cluster has been healthy for a while and the writes can be read back. Give up if it is still
+        // faulty when the recovery limit has passed.
         do {
             Await.holdsFor("time to pass", PERIOD, () -> true);
             List<String> current = findFaults();
@@ -144,6 +148,7 @@ final class Checker {
         List<ChaosCluster.Disturbance> earlier = cluster.disturbances.stream()
                 .filter(disturbance -> disturbance.at().isBefore(at))
                 .toList();
+        // A host was still unreachable if the latest step on it disconnected it, long enough ago to be noticed.
         if (key.startsWith("host-unreachable/")) {
             return earlier.reversed().stream()
                     .filter(disturbance -> disturbance.step().arguments().stream()
@@ -153,12 +158,14 @@ final class Checker {
                     .filter(latest -> DISCONNECTING.contains(latest.step().verb()))
                     .isPresent();
         }
+        // A service was still degraded if clients could not use it, and no disturbance was too recent to be noticed.
         return earlier.stream()
                         .allMatch(
                                 disturbance -> disturbance.at().plus(DETECTION).isBefore(at))
                 && findFailingServices(at).stream().anyMatch(service -> key.equals("service-degraded/shop_" + service));
     }
 
+    /** Returns whether {@link #READ_BACK_DELAY} has passed since the latest start of any store. */
     private boolean mayReadBack() {
         return engines.stream()
                 .flatMap(engine -> Stream.of(Store.values()).flatMap(store -> Shop.starts(store, engine).stream()))
@@ -194,6 +201,7 @@ final class Checker {
         return harm;
     }
 
+    /** Describes everything that is currently wrong with the Swarm, the VIP or the services that clients use. */
     List<String> findFaults() {
         List<String> faults = new ArrayList<>(findSwarmFaults());
         List<String> owners = ChaosCluster.HOSTS.stream()

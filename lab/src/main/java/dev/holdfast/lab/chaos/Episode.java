@@ -5,8 +5,10 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A recipe that has been run.
+ * The record of one run of a recipe, which is a list of {@link Step}s that inject faults and repair them.
  *
+ * @param begun when the first step began
+ * @param lastStep when the last step, including any automatic repair, had been performed
  * @param forceDelays for each forced recovery that the recipe waited for, the time from the last fault until it began
  * @param failures descriptions of the expected forced recoveries and failovers that did not happen
  */

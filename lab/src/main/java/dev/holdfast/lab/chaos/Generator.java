@@ -7,10 +7,18 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** Generates the recipe of an episode from a seed. Several hosts may have faults at once, but only one each. */
+/**
+ * Generates random scenarios for the chaos test. A <em>recipe</em> is a list of {@link Step}s, such as "cut h1; wait 8;
+ * mend h1", and an <em>episode</em> is one run of a recipe. Several hosts may have faults at once, but only one each.
+ */
 final class Generator {
 
-    private static final List<Verb> LOSSES = List.of(Verb.OFF, Verb.CUT, Verb.UNPLUG, Verb.PAUSE);
+    /**
+     * The faults that make a whole host unreachable without warning: a power failure, a network that silently drops its
+     * frames ({@code CUT}), a pulled cable, which the host notices ({@code UNPLUG}), and a suspended machine.
+     */
+    private static final List<Verb> HOST_LOSSES = List.of(Verb.OFF, Verb.CUT, Verb.UNPLUG, Verb.PAUSE);
+    /** The faults that are graceful, or that affect only one process. */
     private static final List<Verb> LESSER_FAULTS =
             List.of(Verb.SHUTDOWN, Verb.KILL_DOCKER, Verb.RESTART_DOCKER, Verb.KILL_AGENT, Verb.STOP_AGENT);
 
@@ -31,7 +39,7 @@ final class Generator {
      */
     static List<Step> recipe(long seed, boolean withMesh) {
         Generator generator = new Generator(seed);
-        generator.episode();
+        generator.addScenario();
         if (withMesh && generator.chance(30)) {
             generator.breakMesh();
         }
@@ -40,27 +48,35 @@ final class Generator {
 
     /** Adds a mesh fault. It comes last, so that a seed generates the same other faults with and without a mesh. */
     private void breakMesh() {
+        // "healthy" waits until clients are served again too, so that any failover is due to the mesh fault.
         steps.add(new Step(Verb.UNTIL, "healthy"));
         steps.add(new Step(pick(List.of(Verb.BREAK_MESH, Verb.FLUSH_FIREWALL))));
         steps.add(new Step(Verb.UNTIL, "failover"));
         waitUpTo(18);
     }
 
-    private void episode() {
+    /** Adds either the loss of one host, or the loss of the quorum, which sometimes happens twice in a row. */
+    private void addScenario() {
         if (chance(60)) {
             loseHost();
             return;
         }
         loseQuorum();
         if (chance(25)) {
+            // "whole" only waits until Swarm reports all nodes and services as recovered, so the second loss may come
+            // before clients are served again.
             steps.add(new Step(Verb.UNTIL, "whole"));
             loseQuorum();
         }
     }
 
+    /**
+     * Takes one host out, adds further disturbances, and repairs everything. Sometimes the same host fails again
+     * shortly afterward.
+     */
     private void loseHost() {
         String host = pick(ChaosCluster.HOSTS);
-        inject(pick(LOSSES), host);
+        inject(pick(HOST_LOSSES), host);
         if (chance(60)) {
             steps.add(new Step(Verb.UNTIL, "down", host));
         }
@@ -68,17 +84,22 @@ final class Generator {
         repairAll();
         if (chance(25)) {
             waitUpTo(10);
-            inject(pick(LOSSES), host);
+            inject(pick(HOST_LOSSES), host);
             repairAll();
         }
     }
 
+    /** Takes two of the three managers out, and adds further disturbances once the forced recovery has begun. */
     private void loseQuorum() {
         List<String> lost = new ArrayList<>(ChaosCluster.MANAGERS);
+        // Remove the survivor from the list.
         lost.remove(pick(lost));
+        // First move the catalog service to a manager that will be lost. If no service were down, Holdfast would wait
+        // ten minutes for the managers to return before it forced a new cluster.
         steps.add(new Step(Verb.CATALOG, pick(lost)));
-        lost.forEach(host -> inject(pick(LOSSES), host));
+        lost.forEach(host -> inject(pick(HOST_LOSSES), host));
         steps.add(new Step(Verb.UNTIL, "force"));
+        // Usually wait for a later step of the recovery, so that the disturbances hit different stages of it.
         if (chance(67)) {
             steps.add(new Step(Verb.UNTIL, pick(List.of("restart-docker", "activate"))));
         }
@@ -86,6 +107,7 @@ final class Generator {
         repairAll();
     }
 
+    /** Adds this many disturbances, each of which is a deploy or a fault on a host that has none yet. */
     private void interfere(int times) {
         for (int i = 0; i < times; i++) {
             waitUpTo(10);
@@ -94,7 +116,7 @@ final class Generator {
             } else {
                 List<String> intact = new ArrayList<>(ChaosCluster.HOSTS);
                 intact.removeAll(repairs.keySet());
-                inject(pick(chance(30) ? LOSSES : LESSER_FAULTS), pick(intact));
+                inject(pick(chance(30) ? HOST_LOSSES : LESSER_FAULTS), pick(intact));
             }
         }
     }
@@ -104,6 +126,7 @@ final class Generator {
         fault.repair().ifPresent(repair -> repairs.put(host, repair));
     }
 
+    /** Repairs the broken hosts in random order, with random delays. */
     private void repairAll() {
         while (!repairs.isEmpty()) {
             waitUpTo(18);

@@ -24,7 +24,10 @@ final class Leftovers {
     private static final String UNHEALTHY = "old_unhealthy";
     private static final List<String> BROKEN_SERVICES = List.of("old_image", "old_constraint", UNHEALTHY);
 
-    /** Holdfast gives a service ten minutes to pass its first health check. */
+    /**
+     * How long the alert about the unhealthy service may take. It is twice the ten minutes that Holdfast gives a
+     * service to pass its first health check.
+     */
     private static final Duration SLOW_START = Duration.ofMinutes(20);
 
     private static final String BROKEN_STACK = """

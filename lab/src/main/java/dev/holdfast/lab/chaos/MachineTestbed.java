@@ -16,10 +16,10 @@ import java.util.stream.IntStream;
 /** A testbed of virtual machines. One runs the agent in the README's container, and the others use the package. */
 final class MachineTestbed implements Testbed {
 
-    /** A manager, so that the container also has to carry out forced recoveries. */
+    /** The host whose agent runs in a container. It is a manager, so that it also has to perform forced recoveries. */
     private static final String CONTAINER_HOST = "h2";
 
-    /** The container and {@code init} have different default IDs, so a mixed cluster has to set one explicitly. */
+    /** Set explicitly, because the container and {@code holdfast init} have different defaults for this ID. */
     private static final int VIRTUAL_ROUTER_ID = 51;
 
     private static final int PEER_PORT = 9652;

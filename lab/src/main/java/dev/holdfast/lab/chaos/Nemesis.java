@@ -19,7 +19,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** Runs the steps of a recipe. Unlike the {@link Checker}, it may read the agents' journals, to time its faults. */
+/**
+ * Injects the faults of the chaos test, by running a recipe (a list of {@link Step}s). The name comes from Jepsen.
+ * Unlike the {@link Checker}, it may read the agents' journals, to time its faults.
+ */
 final class Nemesis {
 
     /** How long to wait for an event that other faults may have ruled out. */
@@ -58,6 +61,8 @@ final class Nemesis {
         List.copyOf(repairs).reversed().forEach(this::perform);
         Instant lastStep = Instant.now();
         starts.values().forEach(CompletableFuture::join);
+        // Docker does not restart the standalone container after its daemon was killed, so do that as an operator
+        // would.
         if (recipe.stream()
                 .anyMatch(step ->
                         step.verb() == Verb.KILL_DOCKER && step.arguments().contains(ChaosCluster.STANDALONE_HOST))) {
@@ -82,7 +87,9 @@ final class Nemesis {
         }
     }
 
+    /** Injects or repairs a fault on one host, and keeps track of the repairs that are still due. */
     private void perform(Verb verb, String host) {
+        // First wait for any boot or agent restart on this host to finish.
         Optional.ofNullable(starts.remove(host)).ifPresent(CompletableFuture::join);
         cluster.disturbances.add(new ChaosCluster.Disturbance(Instant.now(), new Step(verb, host)));
         repairs.remove(new Step(verb, host));
@@ -91,6 +98,7 @@ final class Nemesis {
             lastFault = Instant.now();
         });
         Runnable action = () -> cluster.host(host).perform(verb);
+        // Starts run in the background, so that the following steps can hit the cluster while they are under way.
         if (verb == Verb.ON || verb == Verb.KILL_AGENT) {
             starts.put(
                     host, CompletableFuture.runAsync(action, Thread.ofPlatform().daemon()::start));
@@ -99,6 +107,7 @@ final class Nemesis {
         }
     }
 
+    /** Deploys a new release through the first of these managers that is connected and has a leader. */
     private void deploy(List<String> managers) {
         cluster.disturbances.add(new ChaosCluster.Disturbance(Instant.now(), new Step(Verb.DEPLOY)));
         boolean accepted = connected(managers).stream()
@@ -110,6 +119,7 @@ final class Nemesis {
         cluster.note(accepted ? "deployed" : "Docker did not accept the deploy");
     }
 
+    /** Moves the catalog service to the host with a temporary constraint, so that Swarm can reschedule it later. */
     private void moveCatalog(String host) {
         cluster.disturbances.add(new ChaosCluster.Disturbance(Instant.now(), new Step(Verb.CATALOG, host)));
         cluster.placeCatalog(Optional.of(host));
@@ -122,6 +132,7 @@ final class Nemesis {
         perform(new Step(Verb.WAIT, "3"));
     }
 
+    /** Waits for one of the events that {@link Verb#UNTIL} describes, on the named hosts or else on any host. */
     private void await(String event, List<String> named) {
         List<String> hosts = named.isEmpty() ? ChaosCluster.HOSTS : named;
         switch (event) {

@@ -7,8 +7,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * One step of a recipe. A recipe is the text that describes an episode, such as {@code cut h1; until down h1; wait 8;
- * mend h1}. Any faults that remain at its end are repaired automatically.
+ * One step of a <em>recipe</em>, which is the script of a chaos test scenario, such as {@code cut h1; until down h1;
+ * wait 8; mend h1}. An <em>episode</em> is one run of a recipe. Any faults that remain at its end are repaired
+ * automatically.
  */
 public record Step(Verb verb, List<String> arguments) {
 
@@ -26,6 +27,7 @@ public record Step(Verb verb, List<String> arguments) {
         ON(HOSTS),
         /** Drops all frames, while the host keeps its carrier. */
         CUT(HOSTS),
+        /** Undoes {@link #CUT}. */
         MEND(HOSTS),
         /** Pulls the cable. */
         UNPLUG(HOSTS),

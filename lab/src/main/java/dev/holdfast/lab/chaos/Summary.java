@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Summarizes a run of the chaos test: how long the recoveries took, and what the agents did. */
+/** Summarizes all {@link Episode}s of a chaos test run: how long the recoveries took, and what the agents did. */
 final class Summary {
 
     private final List<Checker.Verdict> verdicts = new ArrayList<>();

@@ -98,6 +98,9 @@ final class Story {
         timeline.chapter("The VIP failed over, the Swarm recovered automatically, and no acknowledged write was lost.");
     }
 
+    /**
+     * Waits until Holdfast reports that Redis is not pinned to its volume, and fixes that with {@code holdfast pin}.
+     */
     private void pin(Dockerd manager) {
         Await.until(
                 "Holdfast to find the volume of redis",
@@ -119,6 +122,7 @@ final class Story {
                 () -> !problems(manager, "code").contains("service-not-pinned"));
     }
 
+    /** Unplugs the host that runs PostgreSQL, and verifies that its return does not put two tasks on one volume. */
     private void pullCable() {
         timeline.chapter("2. Unplug a network cable");
         Dockerd database = engines.getFirst();
@@ -246,6 +250,7 @@ final class Story {
         });
     }
 
+    /** Returns one field, such as {@code code}, of each problem that the agent on the engine's host reports. */
     private List<String> problems(Dockerd engine, String field) {
         return machines.agent(engine).cluster().path("problems").findValuesAsText(field);
     }

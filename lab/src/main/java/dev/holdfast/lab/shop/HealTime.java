@@ -81,6 +81,7 @@ public final class HealTime {
         machines.powerOff(cluster.managers().subList(1, 3));
         Await.until("the forced recovery to stop the survivor's service", LIMIT, () -> !answers(client, 80));
         Instant stopped = Instant.now();
+        // The first disruptive action is the forced recovery itself, and the second is the restart of Docker.
         Await.until(
                 "the restart of Docker",
                 LIMIT,
@@ -99,7 +100,10 @@ public final class HealTime {
                 idleBytes);
     }
 
-    /** Starts the service "kept" on the survivor, "lost" on another host, and the rest wherever Swarm places them. */
+    /**
+     * Starts the service "kept" on the survivor (port 80), "lost" on another host (port 81), and the rest wherever
+     * Swarm places them.
+     */
     private static void deploy(Dockerd manager) {
         Swarm.createWebService(
                 manager,

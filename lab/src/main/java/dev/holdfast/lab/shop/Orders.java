@@ -18,8 +18,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
- * Clients that each write five orders per second to one store through the VIP, and record which writes were
- * acknowledged.
+ * Clients that each write five orders per second to one of the shop's databases (a {@link Store}) through the VIP, and
+ * record which writes were acknowledged. An order is just a unique number.
  */
 public final class Orders implements AutoCloseable {
     private static final Duration PERIOD = Duration.ofMillis(200);

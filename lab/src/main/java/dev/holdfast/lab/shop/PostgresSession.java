@@ -55,6 +55,7 @@ final class PostgresSession implements Store.Session {
             byte[] body = new byte[in.readInt() - Integer.BYTES];
             in.readFully(body);
             String text = new String(body, StandardCharsets.ISO_8859_1);
+            // D is DataRow, E is ErrorResponse, and Z is ReadyForQuery.
             switch (type) {
                 case 'D' -> rows.add(Long.parseLong(text.substring(ROW_HEADER_BYTES)));
                 case 'E' -> throw new IOException("PostgreSQL answered " + text.replace('\0', ' '));

@@ -40,6 +40,10 @@ final class RedisSession implements Store.Session {
         out.write((command + "\r\n").getBytes(StandardCharsets.US_ASCII));
     }
 
+    /**
+     * Reads one line of the reply, and returns the number after its type prefix: {@code :} for an integer, {@code *}
+     * for the length of an array, {@code $} for the length of a string, and none for the string itself.
+     */
     private long numberAfter(String prefix) throws IOException {
         String line = in.readLine();
         if (line == null || !line.startsWith(prefix) || line.equals(prefix)) {

@@ -106,6 +106,10 @@ public final class Shop {
         awaitCatalog(engines, Await.LIMIT);
     }
 
+    /**
+     * Returns the start script of Redis. Debian ships the server and {@code redis-check-rdb} as one binary, which
+     * chooses its role by the name that it is run under.
+     */
     private static String redis(boolean sync) {
         return MARK_VOLUME + """
             ln -s /shop/usr/bin/redis-check-rdb /redis-server

@@ -33,7 +33,9 @@ public final class ShopScenario {
     private final Dockerd survivor;
     private final List<Dockerd> lost;
     private final Machines machines;
+    /** The client on the survivor's side of a partition. */
     private final Host near;
+    /** The client on the side of the lost hosts. */
     private final Host far;
     private final PageReader catalog;
     private final Map<Store, Orders> orders = new EnumMap<>(Store.class);

@@ -118,7 +118,10 @@ public interface ServiceGateway {
      */
     ApiReply<Set<String>> listUpToDateTasks(String nodeId);
 
-    /** Adds or removes {@link SwarmService#REQUEUE_CONSTRAINT}. */
+    /**
+     * Adds or removes {@link SwarmService#REQUEUE_CONSTRAINT}, a constraint that every node meets. Its only purpose is
+     * to make Swarm replace the service's pending tasks.
+     */
     @Mutating
     ApiReply<String> setRequeueConstraint(String serviceId, boolean present);
 }

@@ -98,7 +98,8 @@ public interface SwarmAdministration {
     /**
      * Passes the spec of each Swarm object to the consumer.
      *
-     * @return the IDs of the nodes that were healthy after the specs had been read
+     * @return the IDs of the nodes that were healthy after the specs had been read. With these, the caller can tell
+     *     whether a lost manager has returned, and may have rolled the specs back
      */
     ApiReply<Set<String>> readSpecs(Consumer<Spec> consumer);
 

@@ -35,8 +35,8 @@ final class DaemonInspector {
     }
 
     /**
-     * Returns the reason, if any, why the agent would not come back after a restart of Docker. The restart stops the
-     * agent's container, and if the container stayed stopped, this node could remain drained.
+     * Returns the reason, if any, why a containerized agent would not come back after a restart of Docker. Holdfast may
+     * have drained this node for the restart, and only a running agent can undo that.
      */
     private static ApiReply<Optional<String>> checkAgentSurvivesRestart(DockerApi api) {
         if (!OwnContainer.exists()) {

@@ -179,6 +179,12 @@ record DockerApi(DockerConnection client, Duration timeout) {
                 && refused.message().contains("update out of sequence");
     }
 
+    /**
+     * Reads, modifies and writes the spec once.
+     *
+     * @param options additional query parameters for the write
+     * @param always whether to write the spec even if it is unchanged
+     */
     private ApiReply<String> updateOnce(String path, String options, boolean always, Consumer<ObjectNode> change) {
         return get(path, RawObject.class).flatMap(item -> {
             ObjectNode spec = item.spec();

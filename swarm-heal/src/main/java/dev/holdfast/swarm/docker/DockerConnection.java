@@ -44,7 +44,9 @@ public final class DockerConnection {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration TIMEOUT_MARGIN = Duration.ofMillis(500);
     private static final int MAX_ERROR_BYTES = 16 << 10;
+    /** Matches API paths without an object ID, such as {@code /info} and {@code /swarm/init}. */
     private static final Pattern PATH_WITHOUT_ID = Pattern.compile("/\\w+|/swarm/\\w+|/containers/(json|create)");
+    /** Matches API paths such as {@code /nodes/ID/update}, and captures the parts before and after the ID. */
     private static final Pattern PATH_WITH_ID =
             Pattern.compile("^(?<type>/\\w+)/.*?(?<verb>/(json|start|stop|wait|update|connect))?$");
 

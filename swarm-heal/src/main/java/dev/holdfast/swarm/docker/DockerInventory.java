@@ -102,7 +102,7 @@ record DockerInventory(DockerApi api) {
         }
     }
 
-    /** Removes the role and Holdfast's drain, if the spec has them. */
+    /** Removes the role and Holdfast's drain or pause, because a recovery changes them without a user's involvement. */
     private static void removeAutomaticNodeEdits(ObjectNode spec) {
         spec.remove("Role");
         DockerSwarmAdministration.uncordon(spec);

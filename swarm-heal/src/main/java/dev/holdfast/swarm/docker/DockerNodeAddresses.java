@@ -60,8 +60,9 @@ record DockerNodeAddresses(NodeAddresses previous) {
     }
 
     /**
-     * Chooses the listen address. A specific address is never widened to the wildcard; if it no longer fits, the
-     * advertised address replaces it.
+     * Chooses the listen address. The previous one is kept if this host still has it and the advertised address is
+     * unchanged. Otherwise the advertised address replaces it, so that a node that listened on one address never starts
+     * to listen on all. The wildcard is the default if no previous address is known.
      */
     InetAddress listenAddress(InetAddress advertised) {
         return parseAddress(previous.listen())

@@ -37,6 +37,7 @@ final class DockerPlacements {
 
     private DockerPlacements() {}
 
+    /** Extracts the parts of a service's spec that determine where and when Swarm can start its tasks. */
     static SwarmService.Template toTemplate(ServiceModel service, DataLocation data) {
         List<String> architectures = orEmpty(service.placement().getPlatforms()).stream()
                 .map(platform -> text(platform.getArchitecture()))
@@ -58,6 +59,7 @@ final class DockerPlacements {
                 startsFirst(service));
     }
 
+    /** Returns whether the user chose the update order {@code start-first}, even if a pin has suspended it. */
     private static boolean startsFirst(ServiceModel service) {
         UpdateConfig update = service.spec().getUpdateConfig();
         return (update != null && update.getOrder() == UpdateOrder.START_FIRST)
@@ -74,6 +76,11 @@ final class DockerPlacements {
         return (hasHostPort || limitedToOne) && !hasMountPerSlot;
     }
 
+    /**
+     * Extracts a node's resources, and its attributes under the names that placement constraints use.
+     *
+     * @param ignoredLabels the node labels to leave out
+     */
     static Traits toTraits(SwarmNode node, Set<String> ignoredLabels) {
         Optional<SwarmNodeDescription> description = Optional.ofNullable(node.getDescription());
         SwarmNodePlatform platform =

@@ -43,6 +43,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     private static final String SAVED_INTERVAL_LABEL = "holdfast.snapshot-interval";
 
+    /** To <em>cordon</em> a node is to drain or pause it. These labels mark each kind of cordon as Holdfast's own. */
     private static final Map<Availability, String> CORDON_LABELS =
             Map.of(Availability.DRAIN, SwarmNode.DRAINED, Availability.PAUSE, SwarmNode.PAUSED);
 
@@ -62,6 +63,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                         attachments.stream().flatMap(List::stream).toList()));
     }
 
+    /** Returns the Swarm networks of a running container, so that it can be reconnected to them after a rejoin. */
     private static List<NetworkAttachment> attachments(InspectContainerResponse container) {
         if (!Boolean.TRUE.equals(StandaloneContainers.state(container).getRunning())) {
             return List.of();
@@ -175,6 +177,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         spec.withObject("/Raft").put("SnapshotInterval", original);
     }
 
+    /** Drains or pauses the node and labels it, unless it is already drained or paused, for example by an operator. */
     private static void cordon(ObjectNode spec, Availability availability, String label) {
         if (hasAvailability(spec, Availability.ACTIVE)) {
             spec.put("Availability", availability.label());

@@ -70,6 +70,7 @@ record MountTable(Map<String, String> types) {
         return false;
     }
 
+    /** Returns whether the path is on shared storage. A relative or unresolvable path counts as local. */
     boolean isShared(String path) {
         try {
             return path.startsWith("/")

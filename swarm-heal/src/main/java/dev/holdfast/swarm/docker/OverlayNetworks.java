@@ -110,6 +110,7 @@ final class OverlayNetworks {
         if (endpointId.isEmpty()) {
             return Optional.empty();
         }
+        // Collect the names under which this node appears in the network's gossip.
         Set<String> gossipNames = network.path("Peers")
                 .valueStream()
                 .filter(peer -> nodeAddress.equals(Optional.of(text(peer, "IP"))))

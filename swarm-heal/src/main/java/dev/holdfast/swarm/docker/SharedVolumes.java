@@ -42,9 +42,16 @@ final class SharedVolumes {
     /** The length of a container ID in the output of {@code docker ps}. */
     private static final int SHORT_ID_LENGTH = 12;
 
+    /**
+     * A task container, as the container list describes it.
+     *
+     * @param slot identifies the replica; a task and its replacements have the same slot
+     * @param data the volume names and host paths of the local data that it may write to
+     */
     private record ListedContainer(
             String id, String serviceId, String slot, Instant created, boolean running, Set<String> data) {}
 
+    /** The period during which a container ran. The end is {@link Instant#MAX} if it is still running. */
     private record Run(ListedContainer listed, Instant start, Instant end) {
 
         boolean isRunning() {
@@ -62,6 +69,7 @@ final class SharedVolumes {
 
     private SharedVolumes() {}
 
+    /** Returns the overlaps on this host, each with the time at which the newer container started. */
     static ApiReply<Map<SharedVolume, Instant>> find(DockerApi api, Instant since) {
         MountClassifier mounts = MountClassifier.ofThisHost(api);
         return api.list(NEWEST_TASKS, Container.class, container -> toListedContainer(container, mounts))
@@ -76,6 +84,7 @@ final class SharedVolumes {
                                 Map.Entry::getKey, Map.Entry::getValue, BinaryOperator.maxBy(Instant::compareTo))));
     }
 
+    /** Returns whether a slot is worth inspecting: it has a recent replacement, or several running containers. */
     private static boolean mayHaveOverlap(List<ListedContainer> newestFirst, Instant since) {
         boolean hasRecentReplacement =
                 newestFirst.size() > 1 && newestFirst.getFirst().created().isAfter(since);
@@ -125,6 +134,10 @@ final class SharedVolumes {
         return listed.id().substring(0, Math.min(listed.id().length(), SHORT_ID_LENGTH));
     }
 
+    /**
+     * Finds the containers that started while another one was using the same data, where at least one of the two has
+     * stopped since. If both are still running, {@link #findOngoingOverlaps} reports them.
+     */
     private static Stream<Map.Entry<SharedVolume, Instant>> findPastOverlaps(List<Run> runs) {
         // After a power failure, a host without a battery-backed clock may boot with an earlier time, which makes the
         // recorded times meaningless.

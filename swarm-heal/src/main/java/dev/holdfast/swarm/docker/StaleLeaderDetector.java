@@ -49,7 +49,7 @@ public final class StaleLeaderDetector {
 
     /** When a quorum last sent data, or when this node last needed no followers. Null before the first poll. */
     private @Nullable Long lastQuorumContactNanos;
-    /** Since when every poll has found the quorum active. Null while the quorum is idle. */
+    /** The start of the current run of polls that found the quorum active. Null while the quorum is idle. */
     private @Nullable Long activeSinceNanos;
 
     private boolean stale;

@@ -39,6 +39,7 @@ final class StandaloneContainers {
     private static final String NEWEST_STOPPED =
             "/containers/json" + DockerApi.filter("status", "exited") + "&limit=1000";
 
+    /** Matches a task's name, {@code SERVICE.SLOT.TASK_ID}, and captures the service. */
     private static final Pattern TASK_NAME = Pattern.compile("([\\w-]{1,63})\\.\\w+\\.\\w{25}");
 
     private static final Pattern ATTACH_ERROR = Pattern.compile("attach(ing)? to network|network \\w{25} not found");
@@ -170,6 +171,7 @@ final class StandaloneContainers {
     static List<CheckResult> check(DockerApi api) {
         Set<String> networkIds = new LinkedHashSet<>();
         Set<String> standaloneIds = new HashSet<>();
+        // These services have a running task without an endpoint on one of its Swarm networks.
         Set<String> detachedServices = new HashSet<>();
         ApiReply<Integer> reply = api.forEach("/containers/json", Container.class, container -> {
             networkIds.addAll(networkIds(container));
@@ -193,6 +195,7 @@ final class StandaloneContainers {
         return List.copyOf(results);
     }
 
+    /** Runs both checks on one network. Only the verbose inspection lists the endpoints that Docker has announced. */
     private static List<CheckResult> checkNetwork(
             DockerApi api, String networkId, Set<String> containerIds, Set<String> detachedServices) {
         ApiReply<JsonNode> reply = api.get("/networks/" + networkId + "?verbose=true", JsonNode.class);
@@ -238,6 +241,8 @@ final class StandaloneContainers {
      */
     static Stream<CheckResult> findUnboundServices(JsonNode network, Set<String> detachedServices) {
         JsonNode services = network.path("Services");
+        // Docker lists standalone containers under the service with an empty name. One that is named like a task has
+        // lost its service.
         Stream<String> standalone = services.path("").findValuesAsText("Name").stream()
                 .map(TASK_NAME::matcher)
                 .filter(Matcher::matches)

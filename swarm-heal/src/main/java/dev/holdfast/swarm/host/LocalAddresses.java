@@ -64,6 +64,7 @@ public interface LocalAddresses {
         if (source.isEmpty() || !vips.contains(source.get().address())) {
             return source;
         }
+        // The kernel chose a VIP. Look for another address of the same IP version on the same interface.
         return current().stream()
                 .filter(own -> own.getClass() == lost.getClass() && !own.isLinkLocalAddress())
                 .filter(own -> !vips.contains(own) && !lacksRouteVia(lost, own))

@@ -238,6 +238,7 @@ public interface StateDirectory {
                 throw new IOException("the directory or file is read-only");
             }
             long missingReserveBytes = RESERVE_BYTES - size(RESERVE_FILE);
+            // Testing for exhausted inodes writes a file, so do that only while a save in this directory is failing.
             boolean saveFails =
                     FAILING_FILES.stream().anyMatch(file -> Path.of(file).startsWith(directory));
             boolean diskFull = DiskSpace.writableBytes(directory) < Math.max(missingReserveBytes, 0) + MIN_USABLE_BYTES

@@ -120,7 +120,7 @@ public final class Journal {
 
     private ActionHistory readHistory() throws IOException {
         ActionHistory loaded = ActionHistory.EMPTY;
-        // A rotation copies entries, so both files may have them.
+        // A rotation copies entries, so both files may have them. Count each result only once for the metrics.
         Set<Map.Entry<Long, Result>> counted = new HashSet<>();
         for (ActionHistory.Entry entry : JournalCodec.decodeEntries(readText(), clock.timestamp(), bootId)
                 .toList()) {
@@ -201,10 +201,12 @@ public final class Journal {
         return true;
     }
 
+    /** Returns whether the entry is the same executed operation as the recorded one, but with a different result. */
     private static boolean corrects(ActionHistory.Entry entry, ActionHistory.Entry recorded) {
         return entry.id() == recorded.id() && entry.wasExecuted() && entry.result() != recorded.result();
     }
 
+    /** Adds the entry to the in-memory history, and passes it to the listener. */
     private ActionHistory.Entry publish(ActionHistory.Entry entry) {
         if (history != null) {
             history = history.with(entry);

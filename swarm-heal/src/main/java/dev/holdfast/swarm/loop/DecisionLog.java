@@ -75,6 +75,7 @@ final class DecisionLog {
         lastForeignForce = force;
     }
 
+    /** Reports a rule's plan (its decision to act, wait, refuse or do nothing) if it differs from the last one. */
     private void recordPlan(Rules rule, Plan plan, World world) {
         Plan last = lastPlans.getOrDefault(rule, Plan.nothingToDo());
         // Waiting for fresh query results is not worth reporting, because it follows every action.

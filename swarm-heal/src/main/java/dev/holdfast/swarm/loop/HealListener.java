@@ -8,8 +8,9 @@ import dev.holdfast.swarm.core.world.AddressTracking;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives notifications from the {@link Reconciler}, for the agent's status, history and VRRP tracking. Methods
- * are called from several threads and must not block.
+ * Receives notifications from the {@link Reconciler}, for the agent's status, history and VRRP tracking. In each
+ * <em>round</em> of the reconciler, every rule produces a {@link Plan}: to act, wait, refuse or do nothing. Methods are
+ * called from several threads and must not block.
  */
 public interface HealListener {
 

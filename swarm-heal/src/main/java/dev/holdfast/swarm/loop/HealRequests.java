@@ -142,6 +142,11 @@ public final class HealRequests {
         }
     }
 
+    /**
+     * Polls Docker, probes the other managers and the witnesses, and evaluates the request on the results.
+     *
+     * @param probeRounds how often to repeat the probes, one second apart
+     */
     private Preview gatherEvidence(int probeRounds) {
         queries.runAll(List.of(new Query.CheckStorage(), new Query.PollDocker()));
         for (int round = 0; round < probeRounds; round++) {
@@ -203,6 +208,10 @@ public final class HealRequests {
         return mayStillStart ? Optional.empty() : Optional.of(new Outcome(plan, Optional.empty()));
     }
 
+    /**
+     * Asks the forced recovery rule and the {@link Gate}, the safety checks common to all rules, for a decision.
+     * Refuses if the request has been withdrawn.
+     */
     private Plan decide(World current) {
         return current.transientState().operatorRequest() == OperatorRequest.HEAL
                 ? gate.decide(Rules.FORCE, current)

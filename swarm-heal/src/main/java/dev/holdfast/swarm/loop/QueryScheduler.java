@@ -69,10 +69,13 @@ final class QueryScheduler {
         // is suspected, such requests therefore wait until Docker has had time to notice it.
         Optional<Timestamp> deferredUntil = SuspectedQuorumLoss.deferRequestsUntil(round.world());
         boolean calm = round.isCalm();
+        // Forget the queries that no rule requests anymore.
         lastAttempts.keySet().retainAll(round.pollIntervals().keySet());
         for (var request : round.pollIntervals().entrySet()) {
             Query<?> query = request.getKey().query();
             Duration interval = request.getValue();
+            // A routine query is the once-per-second port probe while no rule is acting or waiting. To save CPU time,
+            // its result triggers a round only if it has changed.
             boolean routine = calm && query instanceof Query.ProbePublishedPorts && interval.equals(ROUTINE_INTERVAL);
             if (routine) {
                 // The result may not trigger a round, so schedule the round for the next probe now.
@@ -99,6 +102,7 @@ final class QueryScheduler {
         return next;
     }
 
+    /** Returns when the query should run next. One that has never run is due at once. */
     private Timestamp dueTime(Query<?> query, Duration interval, World snapshot) {
         Optional<? extends Timed<?>> result = snapshot.queryResults().get(query);
         Attempt lastAttempt = lastAttempts.get(query.key());
@@ -156,11 +160,14 @@ final class QueryScheduler {
             inFlight.remove(query.key());
         }
         // Submit last, so that the round that the result triggers no longer finds the query in flight.
-        if (result != null
-                && routine
-                && snapshot.result(query).filter(result.value()::equals).isPresent()) {
+        if (result == null) {
+            return;
+        }
+        boolean isUnchangedRoutineResult =
+                routine && snapshot.result(query).filter(result.value()::equals).isPresent();
+        if (isUnchangedRoutineResult) {
             world.defer(result);
-        } else if (result != null) {
+        } else {
             submit(result);
         }
     }

@@ -35,8 +35,11 @@ import org.jspecify.annotations.Nullable;
  * sensors --> World --> rules, in order --> Gate --> Executor (one at a time) --> Docker, kernel
  * </pre>
  *
- * <p>Each <em>round</em> evaluates all rules against the current {@link World}, starts the queries that are due, and
- * starts at most one action. A round never blocks: queries, actions and disk writes run on other threads.
+ * <p>The {@link World} is an immutable snapshot of everything that the agent knows. Each rule proposes actions for one
+ * kind of problem, and the {@link Gate} applies the safety checks that are common to all rules.
+ *
+ * <p>Each <em>round</em> evaluates all rules against the current world, starts the queries that are due, and starts at
+ * most one action. A round never blocks: queries, actions and disk writes run on other threads.
  *
  * <p>Only one thread may call {@link #runRound}. All other methods are thread-safe.
  */
@@ -65,7 +68,7 @@ public final class Reconciler {
     /** The state that was last loaded or successfully written. */
     private volatile PersistentState savedState;
 
-    /** The last history for which the journal has all the results that were determined afterward. */
+    /** The action history as of the last successful {@link Journal#recordSettled}, which saves late results. */
     private volatile ActionHistory savedHistory = ActionHistory.EMPTY;
     /** The state at the start of the last background write. Used only by the thread that runs the rounds. */
     private @Nullable PersistentState lastSaveAttempt;

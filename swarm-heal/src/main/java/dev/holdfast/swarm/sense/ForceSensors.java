@@ -48,6 +48,10 @@ record ForceSensors(HealEnvironment environment, World world) {
                         .toList());
     }
 
+    /**
+     * Returns the free space in Docker's data root, or 0 if it has no free inodes. Testing for inodes writes a file, so
+     * that is only done while there is no leader and a forced recovery may follow.
+     */
     private long freeBytes(Path dataRoot) {
         boolean mayForce = world.docker().is(SwarmState.NO_LEADER);
         return mayForce && DiskSpace.isOutOfInodes(dataRoot) ? 0 : DiskSpace.writableBytes(dataRoot);

@@ -84,6 +84,7 @@ public sealed interface JoinAccess {
             // The other agent signed with tokens that differ from the saved ones.
             return denied(Reason.JOIN_TOKEN_ROTATED, "reported by " + agent);
         }
+        // Use the manager token only if this node was a manager before, so that a peer cannot promote it.
         Secret token = tokens.forRole(admitted.asManager() && formerNode.manager());
         return verifyManagers(environment, formerNode, ca.get(), agent, new Granted(token, admitted.managers()));
     }

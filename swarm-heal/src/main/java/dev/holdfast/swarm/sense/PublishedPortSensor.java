@@ -16,7 +16,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/** Probes published TCP ports in parallel, the way a client on this host would connect to them. */
+/**
+ * Probes published TCP ports in parallel, the way a client on this host would connect to them. It also detects when a
+ * local port leads only to Docker's <em>placeholder</em>, the socket that reserves the port. That happens when Docker's
+ * firewall rules are missing.
+ */
 record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads, RandomGenerator random) {
 
     /**
@@ -34,6 +38,10 @@ record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads
     /** The timeout for the service check. It is longer, because a node without an agent may be on a remote network. */
     private static final Duration SERVICE_TIMEOUT = Duration.ofSeconds(1);
 
+    /**
+     * Probes the ports by which the agents compare their hosts, to decide which of them should own a VIP. This host's
+     * own ports appear in the result only if they lead to the placeholder.
+     */
     List<PortProbeResult> probeCompared(Query.ProbePublishedPorts query) {
         Map<Endpoint, PortOutcome> outcomes = probeAll(endpoints(query.hosts()), COMPARISON_TIMEOUT);
         endpoints(query.own()).stream()
@@ -47,6 +55,7 @@ record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads
                 .toList();
     }
 
+    /** Probes the published ports of services, on the nodes that should serve them. */
     Map<Endpoint, PortOutcome> probeServices(List<PortCheck> checks, SwarmSnapshot snapshot) {
         List<PortCheck> probed = checks.stream().filter(PortCheck::canBeProbed).toList();
         Map<Endpoint, PortOutcome> outcomes =
@@ -81,6 +90,7 @@ record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads
         return outcomes;
     }
 
+    /** Connects with retries. A port that accepts a connection only on a retry counts as {@code LOSSY}. */
     private PortOutcome connect(Endpoint port, Duration timeout) {
         PortOutcome outcome = probe.probePort(port, timeout);
         for (int attempt = 1; attempt < MAX_ATTEMPTS && !outcome.answers(); attempt++) {

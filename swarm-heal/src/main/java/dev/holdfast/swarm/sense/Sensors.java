@@ -141,10 +141,14 @@ public final class Sensors {
         };
     }
 
-    /** Merges new overlaps with the earlier results, because Swarm may have removed the containers that showed them. */
+    /**
+     * Finds the overlaps in which two containers of a service used the same local data. Earlier results are carried
+     * over until they expire, because Swarm may have removed the containers that showed them.
+     */
     private Map<SharedVolume, Instant> findSharedVolumes(World world) {
         Instant since = world.now().wall().minus(Query.FindSharedVolumes.RETENTION);
         Map<SharedVolume, Instant> overlaps = new HashMap<>();
+        // Carry each earlier overlap over as ended. One that is still ongoing is found again below.
         world.sharedVolumes()
                 .forEach((shared, time) -> overlaps.merge(
                         SharedVolume.ended(shared.serviceId()),
@@ -215,6 +219,7 @@ public final class Sensors {
                 .orElse(Map.of());
     }
 
+    /** Exchanges test packets with the other agents, and returns the outcome by agent name. */
     private Map<String, OverlayOutcome> probeOverlay(World world) {
         Map<String, OverlayOutcome> outcomes = new HashMap<>();
         environment
