@@ -49,6 +49,9 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>This object's lock guards all mutable fields.
+ *
+ * <p>The reconciler is the control loop of self-healing. In each of its <em>rounds</em>, it evaluates its rules against
+ * the latest state of Docker and of the other agents.
  */
 public final class AddressFollower {
     private static final Logger LOG = LoggerFactory.getLogger(AddressFollower.class);
@@ -173,6 +176,7 @@ public final class AddressFollower {
         return observeRoutersIfChanged(latest);
     }
 
+    /** Returns this host's name and its role for each VIP, or empty if the reconciler already has the same values. */
     private Optional<Observation> observeRoutersIfChanged(AddressTracking latest) {
         List<AddressReport.Router> routers = managedAddresses.stream()
                 .map(managed -> new AddressReport.Router(
@@ -280,6 +284,11 @@ public final class AddressFollower {
         return assessment == null ? Fitness.UNPROVEN : assessment.fitness();
     }
 
+    /**
+     * Translates the VRRP state of a VIP into the role that is reported to the other hosts. A BACKUP is a STANDBY only
+     * if it is fit and its trackers leave no doubt that it can serve. Otherwise it is a LAST_RESORT, which takes the
+     * VIP only if no other host does.
+     */
     private AddressReport.ElectionRole electionRole(ManagedAddress managed) {
         if (managed.instance().isEmpty()) {
             return AddressReport.ElectionRole.OUT;

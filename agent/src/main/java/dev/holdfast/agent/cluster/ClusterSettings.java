@@ -60,7 +60,10 @@ public final class ClusterSettings {
         listener.accept(applied);
     }
 
-    /** Returns a warning if this host's initial policy is not the one in effect. */
+    /**
+     * Returns a warning if the initial policy in this host's configuration is not the policy in effect. The initial
+     * policy only applies while the cluster has none, so an operator who edits it later might wrongly expect a change.
+     */
     static Optional<String> findPolicyWarning(EffectiveSettings settings) {
         String effective = settings.value(SettingKey.POLICY);
         return settings.local()

@@ -172,8 +172,8 @@ public final class ClusterVrrpBridge implements LocalMember {
         List<InetAddress> extraAddresses = new ArrayList<>();
         swarmNodeAddress().ifPresent(extraAddresses::add);
         extraAddresses.addAll(new PermanentAddresses(config, list).retainedAddresses(interfaces));
-        // Report the stage that the engine is really using, because unsigned advertisements are rejected as soon as all
-        // members report that they sign.
+        // Use appliedList, so that this host reports that it signs only once its VRRP engine really does. As soon as
+        // all members report that they sign, they reject unsigned advertisements.
         boolean signsAdverts = ClusterAdverts.signingStage(config.peers(), appliedList) != MemberList.Signing.OFF;
         return ClusterAdverts.describeLocalHost(config, interfaces, extraAddresses, signsAdverts);
     }

@@ -27,7 +27,7 @@ public final class Maintenance {
     static final String MARKER_FILE = "maintenance";
 
     private final Path stateDir;
-    private final ClusterVrrpBridge host;
+    private final ClusterVrrpBridge vrrpBridge;
     private final VrrpEngineApi engine;
     private final PeerChannelWiring peers;
     private final SwarmSupervisor swarm;
@@ -56,13 +56,13 @@ public final class Maintenance {
      */
     public Maintenance(
             Path stateDir,
-            ClusterVrrpBridge host,
+            ClusterVrrpBridge vrrpBridge,
             VrrpEngineApi engine,
             PeerChannelWiring peers,
             SwarmSupervisor swarm,
             Consumer<Boolean> listener) {
         this.stateDir = stateDir;
-        this.host = host;
+        this.vrrpBridge = vrrpBridge;
         this.engine = engine;
         this.peers = peers;
         this.swarm = swarm;
@@ -112,6 +112,10 @@ public final class Maintenance {
         return Files.exists(stateDir.resolve(MARKER_FILE)) == enabled;
     }
 
+    /**
+     * Hands all VIPs over to other hosts. Unless {@code force} is set, this fails if a VIP would become unreachable,
+     * because only this host runs its service or because no other host takes it over.
+     */
     private void handOver(boolean force) throws ControlException {
         List<String> servedOnlyHere = swarm.reconciler()
                 .map(Reconciler::world)
@@ -139,6 +143,6 @@ public final class Maintenance {
     private void apply(boolean enabled) {
         on = enabled;
         LOG.info("Maintenance mode is {}", enabled ? "on" : "off");
-        host.setMaintenance(enabled);
+        vrrpBridge.setMaintenance(enabled);
     }
 }

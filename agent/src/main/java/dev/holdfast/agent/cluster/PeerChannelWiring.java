@@ -38,6 +38,7 @@ public final class PeerChannelWiring implements AutoCloseable {
     private final PeerMessenger messenger;
     private final Membership membership;
     private volatile String localName = "";
+    /** The report that was built last, with the {@link World} (the reconciler's snapshot) that it was built from. */
     private volatile Map.@Nullable Entry<World, AgentReport> lastReport;
 
     /** The argument of the latest {@link #publish}, kept to detect changes. */
@@ -49,14 +50,14 @@ public final class PeerChannelWiring implements AutoCloseable {
      * @param isMaster supplies whether this host is MASTER of any VRRP instance
      * @param reconciler supplies the Swarm reconciler, or empty while Swarm support is disabled
      * @param requestHandler handles requests about the Swarm, the status and test packets
-     * @param host provides the member list
+     * @param vrrpBridge provides the member list
      */
     public PeerChannelWiring(
             BooleanSupplier isMaster,
             Supplier<Optional<Reconciler>> reconciler,
             PeerRequestHandler requestHandler,
-            ClusterVrrpBridge host) {
-        this.membership = host.membership();
+            ClusterVrrpBridge vrrpBridge) {
+        this.membership = vrrpBridge.membership();
         this.isMaster = isMaster;
         this.reconciler = reconciler;
 
@@ -70,7 +71,7 @@ public final class PeerChannelWiring implements AutoCloseable {
                 LocalAddresses.ofThisHost()::current,
                 () -> swarmAddresses.updateAndGet(world()),
                 membership,
-                host);
+                vrrpBridge);
     }
 
     /** Applies the configuration to the channel. */

@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Forwards the reconciler's events to the rest of the agent. Swarm snapshots go to the trackers, while VIP ratings and
- * finished actions go to the given consumers.
+ * Forwards the events of the reconciler, the control loop of self-healing, to the rest of the agent. Swarm snapshots go
+ * to {@link LatestSwarmSnapshot}, where the trackers read them. Finished actions, and the ratings of how well this host
+ * can serve each VIP, go to the given consumers.
  */
 public final class HealEventForwarder implements HealListener {
 

@@ -12,6 +12,9 @@ import java.util.stream.Stream;
 /**
  * A snapshot of self-healing, for the status and the metrics.
  *
+ * <p>The reconciler is the control loop of self-healing. A {@link Round} is one pass of that loop, and the
+ * {@link Journal} is its persistent record of the operations that it has run.
+ *
  * @param round a fresh evaluation of all rules, made for this snapshot without acting on it
  * @param operationCounts the numbers of operations in the journal, by action and result
  * @param refusals how often the reconciler has refused to act since the agent started, by reason

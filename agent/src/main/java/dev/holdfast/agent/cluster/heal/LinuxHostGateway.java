@@ -44,6 +44,7 @@ public final class LinuxHostGateway implements HostGateway {
     /** The timeout for restarting Docker, which waits up to 10 s for its containers to stop. */
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
 
+    /** The timeout for connecting to a port on this host. */
     private static final Duration LOCAL_TIMEOUT = Duration.ofMillis(100);
 
     private final URI dockerHost;
@@ -134,7 +135,9 @@ public final class LinuxHostGateway implements HostGateway {
     public boolean endsAtPlaceholder(Endpoint local, boolean inMesh) {
         InetSocketAddress server = new InetSocketAddress(local.host(), local.port());
         try {
-            if (!(server.getAddress() instanceof Inet4Address) || !(inMesh || TcpConnections.hasBacklog(server))) {
+            boolean mayBePlaceholder =
+                    server.getAddress() instanceof Inet4Address && (inMesh || TcpConnections.hasBacklog(server));
+            if (!mayBePlaceholder) {
                 return false;
             }
             try (Socket socket = HalfOpenSocket.connect(server, LOCAL_TIMEOUT)) {

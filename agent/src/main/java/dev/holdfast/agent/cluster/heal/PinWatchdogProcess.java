@@ -28,7 +28,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Runs a {@link PinWatchdog} in a child JVM, which outlives an agent that crashes during a forced recovery.
+ * Runs a {@link PinWatchdog} in a child JVM. If the agent crashes during a forced recovery, the child outlives it and
+ * pins the stateful services, so that Swarm does not reschedule them away from their data.
  *
  * <p>{@link #main} is the child's side, and an instance is the agent's handle. The child writes one byte when it is
  * ready and then reads the pins as JSON from stdin. It exits if stdin closes without any input.

@@ -52,6 +52,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Manages the lifecycle of the {@link SwarmHealer}, and wires it to Docker and to this host. A reload reconfigures it,
  * restarts it if the Docker daemon's address has changed, or stops it if Swarm support was disabled.
+ *
+ * <p>{@link SwarmHealer} is the entry point of self-healing. It runs the {@link Reconciler}, the control loop that
+ * observes the Swarm and repairs it.
  */
 public final class SwarmSupervisor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmSupervisor.class);
@@ -201,7 +204,10 @@ public final class SwarmSupervisor implements AutoCloseable {
         }
     }
 
-    /** Returns the time since each host last sent data, on TCP connections to this remote port. */
+    /**
+     * Returns, for each host that has a TCP connection from this one to the given port, the time since it last sent
+     * data.
+     */
     private static Collection<Duration> connectionIdleTimes(int port) {
         try {
             return TcpConnections.silencesTo(port).values();

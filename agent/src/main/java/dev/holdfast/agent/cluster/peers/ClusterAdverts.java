@@ -73,8 +73,9 @@ public final class ClusterAdverts {
     }
 
     /**
-     * Signing is rolled out in three stages, so that hosts in adjacent stages accept each other: signed advertisements
-     * are first accepted, then also sent, and finally required.
+     * Returns the signing settings for a stage. Signing is rolled out in three stages, so that hosts in adjacent stages
+     * accept each other: signed advertisements are first accepted (OFF), then also sent (STARTED), and finally required
+     * (REQUIRED).
      */
     private static HmacSettings hmac(InstanceSpec spec, List<HmacKey> keys, MemberList.Signing stage) {
         int id = keys.getFirst().id();

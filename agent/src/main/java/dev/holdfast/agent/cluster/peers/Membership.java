@@ -290,8 +290,8 @@ public final class Membership {
 
     /** Adds a host that runs {@code holdfast join}. */
     synchronized PeerReply join(PeerRequest.Join host) {
-        // A reinstalled host has run before, so it does not count as newly joined. It is reported as missing if its
-        // agent does not come back.
+        // A host that joins again after a reinstallation has run an agent before, so it is not marked as newly joined.
+        // If its agent does not come back, it is then reported as missing rather than as not started yet.
         boolean hasRun = list().entry(host.name())
                 .filter(Member::isMember)
                 .filter(old -> !old.hasNeverStarted())

@@ -201,7 +201,8 @@ public final class PeerCodec {
         Map.Entry<AgentReport, String> last = lastEncoded;
         String text =
                 last != null && last.getKey().equals(report) ? last.getValue() : write(new PeerRequest.Report(report));
-        // Cache the newest instance, because it is sent to the other peers next, and equals() is fastest on it.
+        // Store this report object even if an equal one was cached. The same object is sent to the other peers next,
+        // and equals() is fastest when it compares an object with itself.
         lastEncoded = Map.entry(report, text);
         return text;
     }

@@ -100,9 +100,9 @@ final class PeerDiscovery {
     }
 
     /**
-     * Returns the addresses at which members are connected, whether or not the member list has them. A cloned host
-     * overwrites the original's entry in the list, and the original can only correct that if the others keep contacting
-     * it.
+     * Returns the addresses at which members are connected, whether or not the member list has them. This matters after
+     * a host was cloned: the clone has the same name, and so overwrites the original host's addresses in the list. The
+     * original can only correct its entry if the other agents keep contacting it.
      */
     private Set<InetAddress> findConnectedMembers(PeerSettings settings, PeerChannel channel, List<PeerState> states) {
         Set<InetAddress> addresses = new HashSet<>();

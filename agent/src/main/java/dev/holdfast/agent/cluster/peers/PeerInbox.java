@@ -133,6 +133,7 @@ final class PeerInbox {
         return reply;
     }
 
+    /** Stores a placeholder for a heartbeat that cannot be decoded, which shows that its sender is still running. */
     private void recordIfUnreadableReport(String agent, String text) {
         if (PeerCodec.isReport(text)) {
             recordReport(AgentReport.notUnderstood(agent));

@@ -65,8 +65,8 @@ final class PeerReports {
 
     synchronized boolean hasReportWithin(String agent, Duration maxAge) {
         KnownPeers.Peer host = hosts.get(agent);
-        // If the agent's report was unreadable, it was rejected, so that agent did not get this agent's report in
-        // reply.
+        // An unreadable report does not count. This agent has rejected it instead of replying with its own report, so
+        // it must start an exchange itself.
         return host != null
                 && host.report().isUnderstood()
                 && host.reportedAt().isYoungerThan(maxAge, HealClock.system().timestamp());

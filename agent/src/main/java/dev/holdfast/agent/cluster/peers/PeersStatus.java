@@ -13,8 +13,8 @@ import java.util.Optional;
  * @param detail the address that the channel listens on, or the reason why it does not listen
  * @param configured the number of cluster members, including this host; 0 if no members are known
  * @param agents the other agents, whether they are members or have only been discovered
- * @param requests the numbers of requests sent, by type and result ({@code answered}, {@code refused} or
- *     {@code no-answer})
+ * @param requests the numbers of requests sent, by type and result ({@code success}, {@code rejected} or
+ *     {@code failure})
  * @param refused the numbers of rejected connections and messages, by reason
  * @param duplicateNames the addresses of hosts that run under the same name, by that name
  * @param awaitsSigning whether {@code holdfast sign}, which enforces signed VRRP advertisements, has yet to be run or

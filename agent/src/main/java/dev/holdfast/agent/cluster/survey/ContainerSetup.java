@@ -78,6 +78,7 @@ public record ContainerSetup(
 
     /** Returns an error if the agent can neither write to its runtime directory nor create it. */
     public static Optional<Finding> checkRunDir(Path runDir, Predicate<Path> isWritable) {
+        // Test the directory itself or, if it does not exist yet, its nearest existing ancestor.
         return Stream.iterate(runDir.toAbsolutePath(), Objects::nonNull, Path::getParent)
                 .filter(Files::exists)
                 .findFirst()
@@ -185,6 +186,7 @@ public record ContainerSetup(
         return findings;
     }
 
+    /** Returns the error for missing Linux capabilities, with the {@code docker run} options that would add them. */
     private static Finding lacks(List<Capability> capabilities) {
         return misconfigured(
                 "capabilities",

@@ -108,6 +108,7 @@ public record HostSurvey(
         return of(nodes);
     }
 
+    /** Returns false only if Docker's address is a Unix socket that does not exist. */
     private static boolean mayBeInstalled(URI docker) {
         return !"unix".equals(docker.getScheme()) || Files.exists(Path.of(docker.getPath()));
     }
@@ -160,6 +161,7 @@ public record HostSurvey(
         return hostsAmong(nodes);
     }
 
+    /** Returns the nodes that stand for running hosts, managers first and then by name. */
     static List<SwarmNode> hostsAmong(List<SwarmNode> nodes) {
         Comparator<SwarmNode> managersFirst = Comparator.comparing(node -> !node.isManagerByRole());
         return nodes.stream()

@@ -97,6 +97,7 @@ public final class ServiceVipAllocator {
         int setHostBits = new BigInteger(1, address.toBytes())
                 .mod(BigInteger.TWO.pow(hostBits))
                 .bitCount();
+        // The host bits are all 0 in the network address, and all 1 in the broadcast address.
         return setHostBits > 0 && setHostBits < hostBits;
     }
 

@@ -42,8 +42,12 @@ import java.util.stream.Stream;
  *
  * <p>{@link Notifier} delivers the draft, and then calls {@link #onDelivered} or {@link #onFailure}. This class does no
  * I/O and is not thread-safe. Polls are five seconds apart, so the short delays end one second before a poll.
+ *
+ * <p>The <em>tracker</em> in this class is the {@code ProblemTracker}, and a <em>poll</em> is one collection of all
+ * hosts' status reports.
  */
 final class AlertPolicy {
+    /** The group of the alerts about lost hosts, a lost quorum and its recovery. */
     private static final String HOST_GROUP = FindingCode.HOST_UNREACHABLE.label();
 
     /** Problems that fire within this time share a notification. */
@@ -117,6 +121,7 @@ final class AlertPolicy {
         Problems problems = state.without(FindingCode.ALERTS_FAILING);
         Presence presence = problems.report().presence();
         trackHosts(presence, now);
+        // First update what is waiting to be sent, and for how long. Every host does this, not only the sender.
         List<Problem> unsent = findUnsent(problems, history, now);
         List<Alert> gone = trackGone(problems, history, now);
         boolean urgent = unsent.stream().anyMatch(AlertPolicy::isUrgent)
@@ -139,26 +144,30 @@ final class AlertPolicy {
             return Optional.empty();
         }
 
+        // Then return the first of the five notifications below that is due.
         MessageComposer composer = new MessageComposer(problems, history, now.wall());
         boolean recoveryStopped = unsent.stream()
                 .anyMatch(problem -> isStoppedRecovery(problem.finding().code()));
         Duration wait = awaitsRecoveryDecision(presence) && !recoveryStopped ? DECISION_WAIT : GROUP_WAIT;
+        // 1. New errors and notices.
         if (urgentSince.filter(since -> since.hasReachedAge(wait, now)).isPresent()) {
             List<Problem> errors = causedByErrors(unsent);
             return Optional.of(errors.isEmpty() ? composer.notice() : composer.problem(errors));
         }
+        // The remaining notifications depend on which alerts have ended, and which groups have waited long enough.
         List<Alert> ended = gone.stream()
                 .filter(alert -> problems.find(alert.id()).isEmpty() && hasBeenGoneLongEnough(alert, now))
                 .toList();
-        boolean mayFollowUp = history.clockMillis() - history.lastSentMillis() >= GROUP_INTERVAL.toMillis();
+        boolean groupIntervalElapsed = history.clockMillis() - history.lastSentMillis() >= GROUP_INTERVAL.toMillis();
         boolean hasRecovered = history.notices().stream().anyMatch(AlertPolicy::isRecovery);
         // Notifications about other groups delay a group by one interval at most, however many of them are sent.
         List<String> dueGroups = waitingGroups.stream()
-                .filter(group -> mayFollowUp || hasLasted(waitingSince, group, GROUP_INTERVAL, now))
+                .filter(group -> groupIntervalElapsed || hasLasted(waitingSince, group, GROUP_INTERVAL, now))
                 .filter(group -> hasLasted(waitingSince, group, MAX_SETTLE_TIME, now)
                         || (hasLasted(waitingSince, group, wait, now) && isSettled(group, problems)))
                 .toList();
-        if (hasRecovered && dueGroups.contains(HOST_GROUP) && !isEnding(HOST_GROUP, gone, now)) {
+        // 2. A completed recovery, with the new problems and the ended alerts of its group.
+        if (hasRecovered && dueGroups.contains(HOST_GROUP) && !shouldWaitForMoreResolutions(HOST_GROUP, gone, now)) {
             return Optional.of(composer.recovery(
                     unsent.stream()
                             .filter(problem -> groupOf(problem).equals(HOST_GROUP))
@@ -167,6 +176,7 @@ final class AlertPolicy {
                             .filter(alert -> alert.group().equals(HOST_GROUP))
                             .toList()));
         }
+        // 3. Warnings and effects. Those that belong to an unannounced recovery are left for its notification.
         List<Problem> due = unsent.stream()
                 .filter(problem -> dueGroups.contains(groupOf(problem)))
                 .filter(problem -> !(hasRecovered && groupOf(problem).equals(HOST_GROUP)))
@@ -175,18 +185,20 @@ final class AlertPolicy {
             List<Problem> errors = causedByErrors(due);
             return Optional.of(composer.problem(errors.isEmpty() ? due : errors));
         }
-        // The notification about a recovery also says what it has resolved.
+        // 4. Resolved alerts, except those that the notification about a recovery is going to list.
         boolean awaitsRecovery = hasRecovered || problems.report().has(FindingCode.RECOVERY_IN_PROGRESS);
         List<Alert> resolved = ended.stream()
-                .filter(alert -> !isEnding(alert.group(), gone, now)
+                .filter(alert -> !shouldWaitForMoreResolutions(alert.group(), gone, now)
                         && !(awaitsRecovery && alert.group().equals(HOST_GROUP)))
                 .toList();
         if (!resolved.isEmpty()) {
             return Optional.of(composer.resolved(resolved));
         }
-        if (mayFollowUp && hasUnexplainedFailover(problems, history, gone)) {
+        // 5. A failover whose cause ended too quickly to raise an alert.
+        if (groupIntervalElapsed && hasUnexplainedFailover(problems, history, gone)) {
             return Optional.of(composer.briefFailover());
         }
+        // Nothing is due. Only renew the receipts that the event log is about to evict.
         return history.expiring().isEmpty()
                 ? Optional.empty()
                 : Optional.of(
@@ -223,6 +235,8 @@ final class AlertPolicy {
                         HOST_GROUP,
                         Optional.empty(),
                         presence.self().name()));
+        // If the tracker knows the problem, it decides. Otherwise the problem is gone if the current reports would show
+        // it, unless a missing report may be hiding it and it has not been confirmed gone before.
         List<Alert> gone = Stream.concat(history.open().stream(), missed)
                 .filter(alert -> problems.find(alert.id())
                         .map(problem -> problem.goneSince().isPresent())
@@ -238,6 +252,7 @@ final class AlertPolicy {
         return gone;
     }
 
+    /** Makes {@code since} contain exactly the current keys, each with the time at which it first appeared. */
     private static void track(Map<String, Timestamp> since, List<String> current, Timestamp now) {
         since.keySet().retainAll(Set.copyOf(current));
         current.forEach(key -> since.putIfAbsent(key, now));
@@ -249,6 +264,8 @@ final class AlertPolicy {
      * forever.
      */
     private static boolean isPartitionedFrom(String host, Presence presence) {
+        // If the host has delivered a report, check whether it says that it cannot connect to this host. If it has not,
+        // check whether any host still receives its heartbeats.
         Optional<String> self = Optional.of(presence.self().name());
         return presence.reports()
                 .filter(report -> report.node().equals(host))
@@ -265,10 +282,10 @@ final class AlertPolicy {
     }
 
     /**
-     * Returns whether another alert of the group will be resolved within {@link #RESOLVE_WAIT}, and is worth waiting
-     * for.
+     * Returns whether a notification should wait because another alert of the group will be resolved within
+     * {@link #RESOLVE_WAIT}. The wait ends once one of the group's problems has been gone for {@link #MAX_SETTLE_TIME}.
      */
-    private boolean isEnding(String group, List<Alert> gone, Timestamp now) {
+    private boolean shouldWaitForMoreResolutions(String group, List<Alert> gone, Timestamp now) {
         boolean hasWaitedEnough = gone.stream()
                 .filter(alert -> alert.group().equals(group))
                 .anyMatch(alert -> hasLasted(goneSince, alert.id(), MAX_SETTLE_TIME, now));
@@ -276,7 +293,9 @@ final class AlertPolicy {
                 && gone.stream().anyMatch(alert -> alert.group().equals(group) && !hasBeenGoneLongEnough(alert, now));
     }
 
-    /** Returns whether no problem of the group is about to fire. */
+    /**
+     * Returns whether no problem of the group is about to fire and, for {@link #HOST_GROUP}, no recovery is running.
+     */
     private static boolean isSettled(String group, Problems problems) {
         return !(group.equals(HOST_GROUP) && problems.report().has(FindingCode.RECOVERY_IN_PROGRESS))
                 && problems.all().stream()
@@ -286,6 +305,8 @@ final class AlertPolicy {
 
     /** Returns whether clients may have noticed a failover that no notification about a host is going to mention. */
     private static boolean hasUnexplainedFailover(Problems problems, AlertHistory history, List<Alert> gone) {
+        // A notification about a host lists the failovers. One is still to come if the loss of a host is pending or
+        // ending, or if a failover has followed a loss that is firing.
         boolean hostComesOrGoes = gone.stream().anyMatch(alert -> alert.group().equals(HOST_GROUP))
                 || problems.all().stream()
                         .filter(problem -> problem.finding().code() == FindingCode.HOST_UNREACHABLE)
@@ -340,6 +361,7 @@ final class AlertPolicy {
                         .isPresent();
     }
 
+    /** Notices when this host reconnects after being in the minority, and then starts a quiet period. */
     private void trackHosts(Presence presence, Timestamp now) {
         if (inMinority && presence.reports().map(HostReport::node).anyMatch(lostHosts::contains)) {
             reconnectedAt = Optional.of(now);

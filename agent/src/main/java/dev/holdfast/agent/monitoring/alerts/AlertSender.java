@@ -106,6 +106,10 @@ final class AlertSender {
         };
     }
 
+    /**
+     * Posts the message to a webhook. A <em>shared</em> URL is the cluster-wide one, which any member can set, so it
+     * must not point to a restricted address such as a manager's Docker daemon.
+     */
     private static Optional<DeliveryFailure> post(Webhook webhook, AlertMessage message)
             throws IOException, GeneralSecurityException {
         if (webhook.shared() && Webhook.resolvesToRestricted(webhook.url())) {

@@ -42,6 +42,7 @@ final class MessageComposer {
     private final AlertHistory history;
     private final Instant now;
 
+    /** The text of the notification. The {@code add} methods fill this list and the three that form the receipt. */
     private final List<String> lines = new ArrayList<>();
     private final List<Problem> announced = new ArrayList<>();
     private final List<Alert> resolved = new ArrayList<>();
@@ -124,6 +125,10 @@ final class MessageComposer {
                 .isAfter(problem.since().wall().minus(FAILOVER_SLACK));
     }
 
+    /**
+     * Describes the first problem in detail, then the other problems, and finally the recommended actions.
+     * {@code hasOwnTitle} means that the notification's title already names the first problem.
+     */
     private void addProblems(List<Problem> unsent, boolean hasOwnTitle) {
         announced.addAll(unsent);
         Problem main = unsent.getFirst();
@@ -183,14 +188,17 @@ final class MessageComposer {
         }
     }
 
+    /**
+     * Describes the ended alerts: one line for the hosts and the leader that are back, followed by the other alerts.
+     */
     private void addResolved(List<Alert> ended) {
         resolved.addAll(ended);
-        Map<Boolean, List<Alert>> byKind = distinct(ended).stream()
+        Map<Boolean, List<Alert>> byHasReturned = distinct(ended).stream()
                 .collect(
                         Collectors.partitioningBy(alert -> describeReturn(alert).isPresent()));
         boolean hasHost = ended.stream().anyMatch(MessageComposer::isAboutHost);
-        lines.add(oneLine(byKind.getOrDefault(true, List.of()).stream().map(this::describeEnd)));
-        List<Alert> others = byKind.getOrDefault(false, List.of());
+        lines.add(oneLine(byHasReturned.getOrDefault(true, List.of()).stream().map(this::describeEnd)));
+        List<Alert> others = byHasReturned.getOrDefault(false, List.of());
         others.stream().limit(MAX_ITEMS).map(this::describeEnd).distinct().forEach(lines::add);
         if (others.size() > MAX_ITEMS) {
             lines.add("Also resolved: " + list(others.stream().skip(MAX_ITEMS).map(this::describeOutcome)));
@@ -358,6 +366,7 @@ final class MessageComposer {
         return sentences.distinct().collect(Collectors.joining(" "));
     }
 
+    /** Builds the notification and its receipt from what the {@code add} methods have collected. */
     private Draft finish(AlertMessage.Kind kind, Event.Level level, String title) {
         String text = lines.stream()
                 .filter(line -> !line.isBlank())

@@ -74,7 +74,8 @@ final class FirewallMeasurement {
         if (peers.hosts().channelDisabled()) {
             return new Report(List.of(), List.of("traffic between the hosts (this host has no cluster token)"));
         }
-        // The status does not show which host has a link-local address, so every agent is tried for each.
+        // The status does not show which host has which link-local address, so each of these addresses is tried with
+        // every agent.
         List<InetAddress> linkLocal = specs.stream()
                 .flatMap(spec -> spec.transport().peerAddresses().stream()
                         .map(peer -> FirewallProbePlan.toScopedAddress(peer, plan.ifindex(spec))))
@@ -262,6 +263,7 @@ final class FirewallMeasurement {
         boolean wasSent = errno == 0;
         // Linux fails a send with EPERM if the local firewall drops the packet.
         boolean droppedBySender = Errno.EPERM.is(errno);
+        // ENOBUFS also means that the packet was dropped on its way out, so it counts as lost too.
         if (wasSent || droppedBySender || Errno.ENOBUFS.is(errno)) {
             lost.add(new LostPacket(traffic, sender.name(), receiver.name(), remoteAddress, inbound, droppedBySender));
         } else {

@@ -50,6 +50,9 @@ public final class FirewallProbes {
      */
     private final Map<SessionKey, ProbeSession> sessions = new HashMap<>();
 
+    /**
+     * Identifies a measurement by its initiator's address and its random ID, which is unrelated to the cluster token.
+     */
     private record SessionKey(InetAddress client, int token) {}
 
     /** Creates an idle instance. The suppliers are read at the start of each measurement. */

@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * One host's sockets for sending and receiving the test packets of {@link FirewallProbes}. Both hosts derive the same
- * marker for each test packet from a shared random token, which distinguishes test packets from real traffic.
+ * One host's sockets for sending and receiving the test packets of {@link FirewallProbes}. The two hosts share a random
+ * number, {@code token}, that identifies the measurement and is unrelated to the cluster token. From it, both derive
+ * the same marker for each test packet, which distinguishes test packets from real traffic.
  */
 final class ProbeSession implements AutoCloseable {
     /** The number of times that a packet is sent before it counts as lost. */

@@ -13,6 +13,9 @@ import java.util.TreeMap;
 /**
  * The part of the event log that the next notification to one receiver (a webhook or a command) needs.
  *
+ * <p>A <em>receipt</em> ({@link DeliveryReceipt}) is the log entry in which a host records what a delivered
+ * notification has announced and resolved.
+ *
  * @param open the alerts that any host has announced and no host has resolved yet, oldest first
  * @param expiring the open alerts whose receipt must be written again, before the log evicts it
  * @param lastSentMillis when the latest receipt was written, on the logical clock of the event log
@@ -46,6 +49,7 @@ public record AlertHistory(
     /** Extracts the history of one receiver. {@code now} is on the logical clock of the event log. */
     static AlertHistory of(Timeline timeline, String receiver, long now) {
         List<LogEntry> entries = timeline.entries();
+        // Replay this receiver's receipts, to find the open alerts and the events that have been announced.
         Map<String, Alert> open = new LinkedHashMap<>();
         Map<String, Integer> positions = new HashMap<>();
         Map<String, Long> resolvedAt = new HashMap<>();
@@ -71,6 +75,7 @@ public record AlertHistory(
                 .filter(alert -> entries.size() - positions.getOrDefault(alert.id(), 0) > RENEW_AFTER_ENTRIES)
                 .toList();
 
+        // An event of level OK ends a problem. A later event with the same key means that it has started again.
         Map<String, Event> ends = new HashMap<>();
         for (Event event : timeline.events()) {
             if (event.kind().level() == Event.Level.OK) {
@@ -86,6 +91,7 @@ public record AlertHistory(
                 .filter(event -> event.kind().isAnnounced() && !announced.contains(DeliveryReceipt.id(event.key())))
                 .limit(MAX_NOTICES)
                 .toList();
+        // A host's return was missed if no alert about the host is open, and none has been resolved since the return.
         Map<String, Event> missedReturns = new LinkedHashMap<>();
         Map<String, Failover> failovers = new TreeMap<>();
         for (Timeline.Item item : recent) {

@@ -40,6 +40,7 @@ final class ClusterRestart {
             Presence presence,
             long now) {
         List<String> hosts = presence.reports().map(HostReport::node).sorted().toList();
+        // The responding hosts must be the majority, and each of them must have restarted after an unclean shutdown.
         if (hosts.isEmpty() || presence.isMinority() || !uncleanStarts.keySet().containsAll(hosts)) {
             return Optional.empty();
         }
@@ -48,13 +49,15 @@ final class ClusterRestart {
                 .toList();
         LongSummaryStatistics times =
                 starts.stream().mapToLong(LogEntry::logicalTime).summaryStatistics();
-        boolean booted = starts.stream().allMatch(start -> start.event().phase() == LocalEvent.Phase.BOOT);
-        boolean together = booted || times.getMax() - times.getMin() < START_WINDOW.toMillis();
-        boolean everyHost = !presence.lacksReports();
+        boolean allRebooted = starts.stream().allMatch(start -> start.event().phase() == LocalEvent.Phase.BOOT);
+        boolean startedTogether = allRebooted || times.getMax() - times.getMin() < START_WINDOW.toMillis();
+        boolean allHostsRespond = !presence.lacksReports();
         long age = now - starts.stream().mapToLong(correctedTime).max().orElseThrow();
-        if (!together || age > MAX_AGE.toMillis() || (!everyHost && age < START_WINDOW.toMillis())) {
+        // Ignore unrelated or old restarts. While some hosts are still missing, give them time to start.
+        if (!startedTogether || age > MAX_AGE.toMillis() || (!allHostsRespond && age < START_WINDOW.toMillis())) {
             return Optional.empty();
         }
+        // Check whether the restart has already been recorded, or whether some agent kept running throughout.
         boolean isRuledOut = entries.stream()
                 .filter(entry -> entry.logicalTime() > times.getMin())
                 .anyMatch(entry ->
@@ -63,9 +66,9 @@ final class ClusterRestart {
             return Optional.empty();
         }
         String names = TextFormat.joinWithAnd(hosts);
-        String title = booted
-                ? (everyHost ? "All hosts" : names) + " restarted"
-                : "Holdfast restarted on " + (everyHost ? "all hosts" : names);
+        String title = allRebooted
+                ? (allHostsRespond ? "All hosts" : names) + " restarted"
+                : "Holdfast restarted on " + (allHostsRespond ? "all hosts" : names);
         Description text = Description.of("cluster", title + " after an unclean shutdown")
                 .and(
                         "The usual cause is a power failure. No agent could report the outage, so its duration is unknown.")

@@ -38,9 +38,9 @@ final class EventLog {
     private static final int MAX_ROUND_TRIPS = 2 * MAX_ENTRIES / MAX_ENTRIES_PER_MESSAGE + 1;
 
     /**
-     * How far a received time may be ahead of the wall clock. The limit is generous, because the wall clock may say
-     * 1970 after a boot. It advances with the wall clock, so that new entries always sort after forged ones, and
-     * eventually evict them.
+     * How far a received time may be ahead of this host's wall clock. The limit is generous, because the wall clock may
+     * say 1970 after a boot. A peer could forge an entry with the highest allowed time. Because the limit moves with
+     * the wall clock, new entries still sort after such an entry, and eventually evict it.
      */
     private static final Duration MAX_LEAD = Duration.ofDays(200 * 365);
 

@@ -63,6 +63,7 @@ public final class HistoryRecorder implements AutoCloseable {
      */
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
 
+    /** An agent that starts within this uptime of its host is recorded as having started after a boot. */
     private static final Duration RECENT_BOOT = Duration.ofMinutes(5);
     private static final int MAX_QUEUED_MOVES = 1_024;
 
@@ -91,7 +92,7 @@ public final class HistoryRecorder implements AutoCloseable {
     /** After {@link #start}, only the job changes the state. */
     private volatile State state = State.NEW;
 
-    private volatile Consumer<List<Finding>> resumed = _ -> {};
+    private volatile Consumer<List<Finding>> resumeListener = _ -> {};
     private volatile @Nullable Timestamp stopRequestedAt;
 
     /** The reconciler's latest world, which includes the journal of repairs. */
@@ -111,7 +112,7 @@ public final class HistoryRecorder implements AutoCloseable {
      * @param onResume receives the problems that were open when the previous run ended, if it ended only recently
      */
     public void start(Consumer<List<Finding>> onResume) {
-        resumed = onResume;
+        resumeListener = onResume;
         state = State.LOADING;
         job.wake();
     }
@@ -194,7 +195,7 @@ public final class HistoryRecorder implements AutoCloseable {
         if (state == State.LOADING) {
             state = State.CATCHING_UP;
             log.merge(file.load());
-            resumed.accept(log.problemsToResume(hostName.get()));
+            resumeListener.accept(log.problemsToResume(hostName.get()));
         }
         Optional<Timestamp> stopTime = Optional.ofNullable(stopRequestedAt);
         boolean stopping = stopTime.isPresent();

@@ -112,6 +112,8 @@ record LocalEvent(
     static LocalEvent of(Transition transition, boolean inMinority) {
         Finding finding = transition.problem().finding();
         boolean start = transition.isStart();
+        // A lost host and a lost quorum have dedicated event kinds. HOST_BACK and QUORUM_BACK are only used for a
+        // confirmed return, because the problem also ends when, for example, an operator forgets the host.
         boolean hasOwnKind = start || transition.returned();
         Event.Kind kind;
         if (hasOwnKind && finding.code() == FindingCode.HOST_UNREACHABLE) {

@@ -23,7 +23,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Turns the repairs in the self-healing journal into history events, each only once. Not thread-safe. */
+/**
+ * Turns the repairs in the self-healing journal into history events, each only once. The journal is the persistent
+ * record of the operations that self-healing has run on this host, and {@link World#history()} holds its entries. Not
+ * thread-safe.
+ */
 final class OperationEvents {
     /** Older operations are ignored: their events may have been evicted from the log, and would be recorded again. */
     private static final Duration MAX_OPERATION_AGE = Duration.ofHours(1);
@@ -51,9 +55,9 @@ final class OperationEvents {
         Set<String> recentKeys = new HashSet<>();
         for (ActionHistory.Entry entry : world.history().entries()) {
             boolean ranRecently = entry.wasExecuted() && entry.endedAt().isYoungerThan(MAX_OPERATION_AGE, world.now());
-            boolean maySettle = entry.result() == Result.UNKNOWN
+            boolean resultMayBecomeKnown = entry.result() == Result.UNKNOWN
                     && world.transientState().startedAt().isYoungerThan(SETTLE_TIME, world.now());
-            if (!ranRecently || maySettle) {
+            if (!ranRecently || resultMayBecomeKnown) {
                 continue;
             }
             String key = entry.action().label() + "/" + Long.toHexString(entry.id());
@@ -102,8 +106,8 @@ final class OperationEvents {
     }
 
     /**
-     * Returns how the recovery that began with the given force has ended, or empty while it is in progress. A recovery
-     * that has stopped may still complete later, and then gets a second event.
+     * Returns how the recovery that began with the journal entry {@code force} has ended, or empty while it is in
+     * progress. A recovery that has stopped may still complete later, and then gets a second event.
      */
     private static Optional<LocalEvent> findOutcome(
             ActionHistory.Entry force, String forceKey, String self, World world, Timeline timeline) {

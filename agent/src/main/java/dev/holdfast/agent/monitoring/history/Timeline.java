@@ -48,8 +48,8 @@ final class Timeline {
     private static final long PARTITION_SLACK_MILLIS = 10_000;
 
     /**
-     * The maximum number of open problems above which no further service problems are recorded. Other problems have
-     * twice this limit, so that the loss of a host is still recorded when many services fail.
+     * Once this many problems are open, no further service problems are recorded. Other problems have twice this limit,
+     * so that the loss of a host is still recorded when many services fail.
      */
     private static final int MAX_OPEN_PROBLEMS = 40;
 
@@ -173,12 +173,15 @@ final class Timeline {
     /** Returns the open problems that an agent resumes if it starts at the given logical time. */
     List<Finding> problemsToResume(String host, String runId, long time) {
         return openProblems.values().stream()
-                .filter(open -> open.observers().contains(host) && resumes(host, runId, time))
+                .filter(open -> open.observers().contains(host) && resumesProblems(host, runId, time))
                 .flatMap(open -> open.start().event().toFinding().stream())
                 .toList();
     }
 
-    private boolean resumes(String host, String runId, long time) {
+    /**
+     * Returns whether an earlier run of the host's agent wrote an entry within {@link #RESUME_MILLIS} before the time.
+     */
+    private boolean resumesProblems(String host, String runId, long time) {
         return entries.stream()
                 .filter(entry -> entry.host().equals(host) && !entry.runId().equals(runId))
                 .anyMatch(entry -> entry.logicalTime() <= time && time - entry.logicalTime() < RESUME_MILLIS);
@@ -193,13 +196,13 @@ final class Timeline {
     }
 
     /**
-     * Adds the entry to the history, unless it is hidden. {@code complete} amends its description with what the other
+     * Adds the entry to the history, unless it is hidden. {@code amend} completes its description with what the other
      * entries reveal.
      */
-    private void addItem(LogEntry entry, UnaryOperator<Description> complete, Duration failover) {
+    private void addItem(LogEntry entry, UnaryOperator<Description> amend, Duration failover) {
         LocalEvent event = entry.event();
         event.description()
-                .map(complete)
+                .map(amend)
                 .ifPresent(description -> items.add(new Item(
                         entry,
                         new Event(wallTimeOf(entry), event.kind(), event.key(), entry.host(), description),
@@ -207,14 +210,19 @@ final class Timeline {
     }
 
     /**
-     * Returns whether the entry's writer was isolated at the time. That is the case if the writer was running, although
-     * it or a host in the majority had reported it as lost.
+     * Returns whether the entry's writer was isolated at the time. A host that writes an entry is running, so if it
+     * counted as lost at about the same time, it must have been isolated rather than down.
      */
     private boolean wasIsolated(LogEntry entry) {
         return wasLost(entry.host(), entry.eventTime() + PARTITION_SLACK_MILLIS)
                 || wasLost(entry.host(), entry.eventTime() - PARTITION_SLACK_MILLIS);
     }
 
+    /**
+     * Returns whether the latest relevant event up to the given time says that the host was lost. Relevant are the
+     * host's own reports of its isolation, the start of its agent, and the other hosts' reports of its loss or return.
+     * A loss that was reported from the minority is ignored, because the reporter may have been the isolated one.
+     */
     private boolean wasLost(String host, long time) {
         return entries.stream()
                 .filter(entry -> entry.eventTime() <= time)
@@ -229,7 +237,7 @@ final class Timeline {
 
     private void processOneOff(LogEntry entry) {
         LocalEvent event = entry.event();
-        UnaryOperator<Description> complete = UnaryOperator.identity();
+        UnaryOperator<Description> amend = UnaryOperator.identity();
         Duration failover = event.clientWait();
         switch (event.kind()) {
             case NOTICE, CLUSTER_RESTART -> {
@@ -240,17 +248,18 @@ final class Timeline {
             }
             case AGENT_STOPPED -> runningAgents.remove(entry.host());
             case AGENT_STARTED -> {
-                if (!resumes(entry.host(), entry.runId(), entry.eventTime())) {
+                if (!resumesProblems(entry.host(), entry.runId(), entry.eventTime())) {
                     // A new tracker knows nothing of the earlier problems, and will never report their end.
                     openProblems.values().forEach(open -> open.observers().remove(entry.host()));
                     openProblems.values().removeIf(open -> open.observers().isEmpty());
                 }
-                boolean wasStopped = runningAgents.add(entry.host());
-                if (!wasStopped) {
+                // If the host is still in the set, its previous run recorded no stop.
+                boolean stoppedCleanly = runningAgents.add(entry.host());
+                if (!stoppedCleanly) {
                     uncleanStarts.put(entry.host(), entry);
-                    complete = text -> text.and("Its previous run ended uncleanly, as in a power failure or a crash.");
+                    amend = text -> text.and("Its previous run ended uncleanly, as in a power failure or a crash.");
                 }
-                if (!wasStopped || event.phase() == LocalEvent.Phase.BOOT) {
+                if (!stoppedCleanly || event.phase() == LocalEvent.Phase.BOOT) {
                     openProblems
                             .values()
                             .forEach(open -> open.continuousObservers().remove(entry.host()));
@@ -262,16 +271,17 @@ final class Timeline {
                 }
                 lastMoves.put(event.key(), entry);
                 if (event.isFailover() && wasIsolated(entry)) {
-                    complete = text -> Description.of(
+                    amend = text -> Description.of(
                             text.subject(), entry.host() + " claimed " + text.subject() + " while it was isolated");
                     failover = Duration.ZERO;
                 }
             }
             default -> {}
         }
-        addItem(entry, complete, failover);
+        addItem(entry, amend, failover);
     }
 
+    /** Returns whether the entry repeats the last move, because both the old and the new MASTER have recorded it. */
     private boolean isOtherSideOfLastMove(LogEntry entry) {
         LogEntry last = lastMoves.get(entry.event().key());
         return last != null
@@ -282,6 +292,7 @@ final class Timeline {
 
     private void processStart(LogEntry entry) {
         LocalEvent event = entry.event();
+        // From an isolated host everything looks broken, so only its report of the isolation itself is shown.
         if (event.phase() == LocalEvent.Phase.START_IN_MINORITY
                 && !event.isAboutLossOf(entry.host())
                 && wasIsolated(entry)) {

@@ -75,8 +75,14 @@ final class HostChanges {
         hosts = next;
     }
 
+    /**
+     * Returns the host's updated record. A host is <em>disturbed</em> while it is out of service, and for
+     * {@link #settleTime} after each change. During that time it keeps its former services, and
+     * {@code affectsAllServices} stays set once it has been set.
+     */
     private Host advance(Agent agent, ClusterReport report, Timestamp now) {
         State state = State.of(agent);
+        // The map is empty only at the first report, where a change of any host may affect all services.
         Host before = hosts.getOrDefault(agent.name(), new Host(state, now, Set.of(), hosts.isEmpty()));
         boolean recovering = report.has(FindingCode.RECOVERY_IN_PROGRESS);
         Timestamp changedAt = recovering || !state.equals(before.state()) ? now : before.changedAt();
@@ -129,6 +135,7 @@ final class HostChanges {
                         .anyMatch(host -> concerns(finding, host.getKey(), host.getValue()));
     }
 
+    /** Returns whether a change on the named host could have caused the finding. */
     private boolean concerns(Finding finding, String name, Host host) {
         String subject = finding.subject();
         if (BETWEEN_HOSTS.contains(finding.code()) || finding.failsOn().contains(name)) {

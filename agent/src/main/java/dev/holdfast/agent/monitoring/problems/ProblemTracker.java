@@ -24,6 +24,9 @@ import java.util.stream.Stream;
  * {@link Problem} through its {@link Stage}s. It does no I/O and is not thread-safe.
  *
  * <p>Reports are usually five seconds apart, so the short delays end one second before a report.
+ *
+ * <p>A <em>finding</em> is what a single report says, and a <em>problem</em> follows that finding across reports. A
+ * finding can be a root <em>cause</em>, or an <em>effect</em> that is nested under its cause.
  */
 public final class ProblemTracker {
 
@@ -115,6 +118,10 @@ public final class ProblemTracker {
         return new Problems(report, current, transitions);
     }
 
+    /**
+     * Advances the reported problems and then those that are no longer reported, and returns which of them have started
+     * or stopped firing. Until it is replaced near the end, {@link #problems} holds the result of the previous step.
+     */
     private List<Transition> step(ClusterReport report, Timestamp now) {
         steppedAt = Optional.of(now);
         startedAt = startedAt.or(() -> steppedAt);
@@ -154,6 +161,7 @@ public final class ProblemTracker {
         return transitions;
     }
 
+    /** Returns whether the problem is firing in {@link #problems}, which during a step is the previous state. */
     private boolean wasFiring(String key) {
         return problems.containsKey(key) && problems.get(key).isFiring();
     }
@@ -170,11 +178,15 @@ public final class ProblemTracker {
         return Stream.of(general, startsNow ? outage.inStage(Stage.FIRING) : outage);
     }
 
+    /**
+     * Returns the new state of one problem whose finding is in the report. It fires once it has outlasted its delay.
+     */
     private Problem observe(Finding finding, Finding cause, boolean outage, Presence presence, Timestamp now) {
         Optional<Problem> before = Optional.ofNullable(problems.get(Problem.id(finding, outage)));
         Stage stage = before.map(Problem::stage).orElse(Stage.MUTED);
         boolean relapse =
                 stage == Stage.RESOLVED || before.filter(Problem::relapse).isPresent();
+        // The problem of a lost host is backdated to the host's last response.
         Optional<Timestamp> lostAt = Optional.of(finding.subject())
                 .filter(_ -> finding.code() == FindingCode.HOST_UNREACHABLE)
                 .flatMap(presence::findLossOf)
@@ -188,6 +200,7 @@ public final class ProblemTracker {
         if (stage == Stage.FIRING && !finding.isProblem()) {
             return before.orElseThrow().absent(Optional.empty());
         }
+        // The problem stays continuous unless it was seen to be gone in between. A restart of the agent is no gap.
         boolean continuous = before.filter(_ -> stage == Stage.PENDING || stage == Stage.FIRING)
                 .map(last -> resumedIds.contains(last.id())
                         || (last.continuous() && last.goneSince().isEmpty()))
@@ -210,22 +223,30 @@ public final class ProblemTracker {
      */
     private static boolean isMuted(Problem problem, Presence presence) {
         Finding finding = problem.finding();
-        if (!finding.isProblem() || presence.isIsolated()) {
-            // From an isolated host everything looks broken, so it only reports the isolation itself.
-            return !finding.isProblem() || finding.code() != FindingCode.HOST_UNREACHABLE;
+        if (!finding.isProblem()) {
+            return true;
         }
-        boolean matters = finding.isError() || finding.code() == FindingCode.REPAIR_BLOCKED;
-        return problem.isEffect() && !(matters && problem.cause().leavesVisible(finding));
+        if (presence.isIsolated()) {
+            // From an isolated host everything looks broken, so it only reports the isolation itself.
+            return finding.code() != FindingCode.HOST_UNREACHABLE;
+        }
+        boolean isErrorOrBlockedRepair = finding.isError() || finding.code() == FindingCode.REPAIR_BLOCKED;
+        if (!problem.isEffect()) {
+            return false;
+        }
+        boolean deservesOwnAlert = isErrorOrBlockedRepair && problem.cause().leavesVisible(finding);
+        return !deservesOwnAlert;
     }
 
+    /** Returns how long the problem must last before it fires. */
     private Duration delayOf(Problem problem, Presence presence, Timestamp now) {
         Finding finding = problem.finding();
         boolean causeFires = problem.isEffect()
                 && wasFiring(Problem.key(problem.cause().code(), problem.cause().subject()));
         Duration usual = finding.isError() && !hostChanges.mayExplain(finding, now) ? ERROR_DELAY : LONG_DELAY;
         return switch (finding.code()) {
-            // A shared volume has already happened, and the warning about an unprotected node is only useful before
-            // that node returns.
+            // Waiting gains nothing here: two containers have already used the same volume, and the warning about an
+            // unprotected node is only useful before that node returns.
             case VOLUME_SHARED, NODE_RETURN_UNPROTECTED -> Duration.ZERO;
             // These findings already allow time for Holdfast's retries, and the Swarm stays broken until someone acts.
             case RECOVERY_FAILED, RECOVERY_INCOMPLETE -> Duration.ZERO;
@@ -249,6 +270,7 @@ public final class ProblemTracker {
         return gone.isFiring() && gone.isGoneFor(RESOLVE_DELAY, now) ? gone.inStage(Stage.RESOLVED) : gone;
     }
 
+    /** Returns whether the problem has been gone for long enough to be dropped from the tracker. */
     private boolean isForgotten(Problem problem, Timestamp now) {
         // Remember a host that was briefly unreachable, in case it is flapping. That does not apply if it was only
         // missing from the first report, because this agent had not connected to it yet.

@@ -145,6 +145,7 @@ public final class ClusterFindings {
         }
     }
 
+    /** Adds the finding for an agent that has delivered no report, choosing the most specific explanation. */
     private void addUnreachable(Agent agent) {
         String host = agent.name();
         FindingCode code = FindingCode.HOST_UNREACHABLE;

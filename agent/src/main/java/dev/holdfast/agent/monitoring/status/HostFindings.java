@@ -319,6 +319,7 @@ public final class HostFindings {
                 configuration.warnings(), configuration.file(), status.node(), HostFindings::describeInPublic));
     }
 
+    /** Says only where the warning is and of which kind, because the status is public and must not quote the file. */
     private static String describeInPublic(ConfigWarning warning) {
         return "See " + warning.position().with(warning.key()) + " ("
                 + warning.reason().name().toLowerCase(Locale.ROOT).replace('_', ' ')

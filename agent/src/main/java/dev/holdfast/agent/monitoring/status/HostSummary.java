@@ -73,6 +73,7 @@ public record HostSummary(
                 presence.findHostWithLeader().flatMap(Agent::swarm).map(SwarmReport::membership);
         List<SwarmMembership.Node> nodes =
                 leaderView.map(SwarmMembership::nodes).orElse(List.of());
+        // Each agent removes its own nodes from this list, which leaves the nodes that run no agent.
         List<SwarmMembership.Node> unclaimed = new ArrayList<>(nodes);
         List<HostSummary> hosts = new ArrayList<>();
         for (Agent agent : presence.agents()) {
@@ -187,6 +188,7 @@ public record HostSummary(
         return manager ? Optional.of(Role.MANAGER) : Optional.empty();
     }
 
+    /** Describes why Holdfast has paused or drained the node, which is called a hold. Empty if there is none. */
     private static Optional<String> describeHold(SwarmMembership.Node node, Presence presence) {
         if (!node.onHold()) {
             return Optional.empty();

@@ -84,7 +84,8 @@ public record Presence(List<Agent> agents, Instant now) {
     }
 
     /**
-     * Returns whether the host's absence is planned. A reboot that causes a loss of quorum does not count as planned.
+     * Returns whether the host's absence is planned. Maintenance always is. A clean shutdown is too, unless it has left
+     * the Swarm without a leader and with too few managers for a quorum.
      */
     boolean isAbsencePlanned(Agent agent) {
         return agent.isUnreachableBecause(UnreachableReason.MAINTENANCE)
@@ -121,7 +122,10 @@ public record Presence(List<Agent> agents, Instant now) {
                 .anyMatch(master -> agent.address().equals(Optional.of(master.address())));
     }
 
-    /** Returns since when a host has been down, or this host has been isolated. Empty if that is not known. */
+    /**
+     * Returns when a host that is down last responded. If this host is isolated, returns when any lost host last
+     * responded instead. Empty if that is not known.
+     */
     public Optional<Instant> findLossOf(String host) {
         Stream<Agent> unheard = isIsolated()
                 ? lost().stream()
@@ -165,6 +169,7 @@ public record Presence(List<Agent> agents, Instant now) {
                                                 down().stream().anyMatch(agent -> agent.hostsNode(manager.toNode()))));
     }
 
+    /** Counts the managers whose host is not silent. */
     private int countRemaining(List<SwarmMembership.ManagerStatus> managers) {
         return (int) managers.stream()
                 .filter(manager -> silent().noneMatch(agent -> agent.hostsNode(manager.toNode())))
@@ -250,6 +255,8 @@ public record Presence(List<Agent> agents, Instant now) {
         List<Agent> masters = agents.stream()
                 .filter(agent -> agent.swarm().filter(SwarmReport::master).isPresent())
                 .toList();
+        // Each list below holds the hosts that could fill one necessary role. If no host in a list may act
+        // automatically, the recovery is stuck, and a host in that list with the policy manual is the one that waits.
         return findResponsibleManager()
                 .map(manager -> Stream.of(List.of(manager)))
                 .orElseGet(() -> Stream.of(survivors, masters))

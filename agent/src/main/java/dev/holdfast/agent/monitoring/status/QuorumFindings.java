@@ -19,6 +19,9 @@ import java.util.Optional;
  * Explains, for {@link ClusterFindings}, what Holdfast will do about a Swarm without a leader. The texts promise only
  * what the responsible manager has planned. That plan may come from another host and is then untrusted, so the
  * suggested commands are always taken from {@link Advice}.
+ *
+ * <p>The <em>responsible</em> manager is the one that decides whether to force a new cluster: the MASTER, or the
+ * manager to which the MASTER has delegated the recovery.
  */
 final class QuorumFindings {
 
@@ -38,6 +41,7 @@ final class QuorumFindings {
             return noLeader.reworded(Finding.SWARM, host + " has no contact with a Swarm leader", Optional.empty())
                     .failingOn(List.of(host));
         }
+        // The whole Swarm has no leader. Add what Holdfast is going to do, and what the operator can do.
         Optional<Agent> responsible = presence.findResponsibleManager();
         List<String> remedy = new ArrayList<>(presence.lost().isEmpty() ? noLeader.remedy() : List.of());
         Optional<Agent> manualHost = presence.findHostAwaitingOperator();

@@ -66,7 +66,7 @@ public record RecoveryReport(boolean forced, List<Step> steps) {
     static Optional<RecoveryReport> of(Round round) {
         World world = round.world();
         if (world.history().running().stream().anyMatch(entry -> entry.action() == Action.FORCE)) {
-            return Optional.of(at(Stage.FORCE, State.RUNNING, Optional.empty(), ActionHistory.EMPTY));
+            return Optional.of(atStage(Stage.FORCE, State.RUNNING, Optional.empty(), ActionHistory.EMPTY));
         }
         return Recovery.of(world)
                 .flatMap(recovery -> afterForce(recovery, round))
@@ -81,17 +81,17 @@ public record RecoveryReport(boolean forced, List<Step> steps) {
         HealMode policy = round.world().policy();
         if (!policy.forcesAutomatically()) {
             String detail = "The policy is " + policy.label() + ", so the recovery waits for an operator.";
-            return Optional.of(at(Stage.CHECK, State.BLOCKED, Optional.of(detail), ActionHistory.EMPTY));
+            return Optional.of(atStage(Stage.CHECK, State.BLOCKED, Optional.of(detail), ActionHistory.EMPTY));
         }
         State state = plan instanceof Plan.Refuse ? State.BLOCKED : State.RUNNING;
         Optional<String> detail = plan instanceof Plan.Act ? Optional.empty() : explain(plan);
-        return Optional.of(at(Stage.CHECK, state, detail, ActionHistory.EMPTY));
+        return Optional.of(atStage(Stage.CHECK, state, detail, ActionHistory.EMPTY));
     }
 
     private static Optional<RecoveryReport> afterForce(Recovery recovery, Round round) {
         Plan plan = round.plan(Rules.RECOVER);
         if (plan instanceof Plan.Refuse) {
-            return Optional.of(at(Stage.RESTART, State.BLOCKED, explain(plan), recovery.steps()));
+            return Optional.of(atStage(Stage.RESTART, State.BLOCKED, explain(plan), recovery.steps()));
         }
         if (!round.world().hasLeader()) {
             return withoutLeader(recovery);
@@ -126,10 +126,13 @@ public record RecoveryReport(boolean forced, List<Step> steps) {
     }
 
     private static Optional<RecoveryReport> running(Stage stage, Optional<String> detail, Recovery recovery) {
-        return Optional.of(at(stage, State.RUNNING, detail, recovery.steps()));
+        return Optional.of(atStage(stage, State.RUNNING, detail, recovery.steps()));
     }
 
-    private static RecoveryReport at(Stage current, State state, Optional<String> detail, ActionHistory history) {
+    /**
+     * Returns the report in which the current stage has the given state, and the others are done, skipped or pending.
+     */
+    private static RecoveryReport atStage(Stage current, State state, Optional<String> detail, ActionHistory history) {
         List<Step> steps = Stream.of(Stage.values())
                 .map(stage -> stage == current
                         ? new Step(stage.title, state, detail)

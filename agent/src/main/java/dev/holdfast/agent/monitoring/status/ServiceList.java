@@ -89,6 +89,7 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
             Optional<Pinning> pinning,
             List<String> dataHosts) {
 
+        /** Corrects the state for hosts that are down, and for a list that is no longer current. */
         private Service reassess(boolean current, Set<String> downHosts) {
             boolean lost = !hosts.isEmpty() && downHosts.containsAll(hosts);
             State newState = lost ? State.HOST_DOWN : current ? state : State.UNKNOWN;
@@ -196,6 +197,7 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
         boolean runsContinuously = placed.map(TaskMap.Service::spec)
                 .filter(spec -> !spec.oneShot() && !spec.template().periodic())
                 .isPresent();
+        // Missing tasks are normal for one-shot and periodic services, so they count only for the others.
         if (runsContinuously && running < desired) {
             if (!faulty && !placed.orElseThrow().startingOn().isEmpty()) {
                 return State.STARTING;
@@ -208,8 +210,10 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
         return running > 0 ? State.RUNNING : State.IDLE;
     }
 
+    /** Returns what keeps the service with its data, or empty if it is stateless. The first matching case applies. */
     private static Optional<Pinning> findPinning(TaskMap.Service service, TaskMap taskMap) {
         SwarmService spec = service.spec();
+        // isPinned() recognizes only Holdfast's temporary pins. Other constraints are evaluated below.
         if (spec.isPinned()) {
             return Optional.of(Pinning.TEMPORARY_PIN);
         }

@@ -80,36 +80,42 @@ public record StaleNodes(World world, List<Member> members) {
                 List.of("sudo docker node demote " + name + where, remove));
     }
 
+    /** Returns whether one of the cases in the class comment applies to the node. */
     boolean isStale(TaskMap.Node node) {
+        // Only another node that is known to be Down can be stale.
         if (node.downSince().isEmpty()
                 || world.isOwnNode(node.id())
                 || world.node(node.id()).filter(SwarmNode::isUnknown).isPresent()) {
             return false;
         }
         Instant downSince = node.downSince().get();
+        // The host has rejoined if it has another node that is not Down, or that went Down later.
         if (nodes().anyMatch(other -> other.host().equals(node.host())
                 && other.downSince().map(downSince::isBefore).orElse(true))) {
             return true;
         }
+        // The member list keeps an entry for a forgotten host, for which isMember() is false.
         List<Member> entries =
                 members.stream().filter(member -> belongsTo(node, member)).toList();
         if (!entries.isEmpty()) {
             return entries.stream().noneMatch(Member::isMember);
         }
-        // drainedSince only records a drain by the user, not one by Holdfast.
-        return node.drainedSince().isPresent() || (downSince.equals(node.firstListedAt()) && !isNeeded(node));
+        // The host has never been a member. drainedSince only records a drain by the user, not one by Holdfast. If
+        // downSince equals firstListedAt, the node was already Down when this agent first saw it.
+        return node.drainedSince().isPresent()
+                || (downSince.equals(node.firstListedAt()) && !isOnlyNodeOfSomeService(node));
     }
 
     /** Returns whether some service may run on this node only. */
-    private boolean isNeeded(TaskMap.Node node) {
+    private boolean isOnlyNodeOfSomeService(TaskMap.Node node) {
         return world.persistentState().taskMap().services().stream()
                 .anyMatch(service -> nodes().allMatch(other -> service.isAllowedOn(other.id()) == other.equals(node)));
     }
 
     /**
-     * Returns whether the node runs on the member's host. The name decides if the Swarm knows it, because a new host
-     * may reuse an old one's address. Otherwise the Swarm may know the member under another name, so the address or the
-     * reported node ID decides.
+     * Returns whether the node runs on the member's host. If any node has the member's name, only the name decides,
+     * because a new host may reuse an old one's address. Otherwise the Swarm may know the member under another name, so
+     * the address or the reported node ID decides.
      */
     private boolean belongsTo(TaskMap.Node node, Member member) {
         if (nodes().anyMatch(other -> other.host().equals(member.name()))) {

@@ -50,10 +50,11 @@ public record SwarmReport(
     private static final Duration STALE_AFTER = Duration.ofSeconds(12);
 
     /**
-     * The reasons that block only an automatic recovery. They concern the witness and the choice of the recovering
-     * manager, which do not matter when an operator starts the recovery.
+     * The reasons for refusing an automatic recovery that are not reported under the policy {@code manual}. They
+     * concern the witness and the choice of the recovering manager, and an operator who starts the recovery with
+     * {@code holdfast heal now} judges both personally.
      */
-    private static final Set<Reason> ONLY_FOR_AUTOMATIC_RECOVERY = Set.of(
+    private static final Set<Reason> REASONS_IRRELEVANT_TO_OPERATOR = Set.of(
             Reason.NO_WITNESS,
             Reason.WITNESS_IS_SELF,
             Reason.WITNESS_ON_OTHER_NETWORK,
@@ -113,7 +114,10 @@ public record SwarmReport(
      * Returns whether this host is responsible for a quorum recovery: as MASTER, or because a MASTER has delegated it.
      */
     public boolean isResponsible() {
-        return master || !force.conditions().isEmpty();
+        // A report lists the conditions of a forced recovery only while its host is in charge of a leaderless Swarm.
+        // That is how a manager that is not MASTER shows that the recovery was delegated to it.
+        boolean inChargeOfLostQuorum = !force.conditions().isEmpty();
+        return master || inChargeOfLostQuorum;
     }
 
     /** Returns whether the latest poll found a manager, with or without a leader. */
@@ -140,31 +144,39 @@ public record SwarmReport(
     }
 
     /**
-     * Returns whether the decision on a forced recovery is only waiting for the configured hold time or for fresh data.
+     * Returns whether the decision on a forced recovery is still open, because the host is waiting for fresh data, or
+     * for the Swarm to have had no leader for the time set in {@code swarm.heal.hold}.
      */
     public boolean isUndecided() {
         return forcePlan.hasReason(Reason.HOLD) || forcePlan.hasReason(Reason.STALE_EVIDENCE);
     }
 
     /**
-     * Returns what the operator can do on the reporting host about its decision not to force a new cluster, if
-     * anything.
+     * Returns advice for the operator on why the reporting host is not forcing a new cluster, or empty if there is
+     * none.
+     *
+     * <p>If the Swarm has no leader and the policy is {@code observe} or {@code manual}, the advice is about that
+     * policy, for example to run {@code holdfast heal now}. The exception is an {@linkplain #reportsObstacle obstacle}
+     * under {@code manual}, which the operator must deal with first. In that case and in all others, the advice is
+     * about the reason in {@link #forcePlan}.
      */
     Optional<String> remedy() {
-        boolean policyDecides = is(SwarmState.NO_LEADER) && !(policy == HealMode.MANUAL && reportsObstacle());
-        return policy.reasonNotToForce()
-                .filter(_ -> policyDecides)
-                .or(forcePlan::reason)
-                .flatMap(Advice::remedy);
+        boolean manualRecoveryIsBlocked = policy == HealMode.MANUAL && reportsObstacle();
+        boolean adviseOnPolicy = is(SwarmState.NO_LEADER) && !manualRecoveryIsBlocked;
+        Optional<Reason> policyReason = policy.reasonNotToForce().filter(_ -> adviseOnPolicy);
+        return policyReason.or(forcePlan::reason).flatMap(Advice::remedy);
     }
 
-    /** Returns whether the host refuses to force a new cluster for a reason that the operator needs to know. */
+    /**
+     * Returns whether the host refuses to force a new cluster for a reason that the operator needs to know. Under the
+     * policy {@code manual}, that excludes the reasons that only block an automatic recovery.
+     */
     boolean reportsObstacle() {
-        boolean irrelevant = policy == HealMode.MANUAL
+        boolean irrelevantToOperator = policy == HealMode.MANUAL
                 && forcePlan
                         .reason()
-                        .filter(ONLY_FOR_AUTOMATIC_RECOVERY::contains)
+                        .filter(REASONS_IRRELEVANT_TO_OPERATOR::contains)
                         .isPresent();
-        return forcePlan.plan().type() == PlanKind.Type.REFUSE && !irrelevant;
+        return forcePlan.plan().type() == PlanKind.Type.REFUSE && !irrelevantToOperator;
     }
 }

@@ -94,6 +94,10 @@ public record SwarmSummary(
         return !swarm.is(SwarmState.WORKER) && !namesStaleLeader;
     }
 
+    /**
+     * Returns a warning if the source's view may be out of date: it still lists a host as alive although that host is
+     * lost or its Docker is down, or the source's own Docker is slow to respond.
+     */
     private static Optional<String> findWarning(Agent source, Presence presence) {
         List<Agent> doubtful = presence.agents().stream()
                 .filter(agent -> presence.lost().contains(agent)

@@ -48,7 +48,11 @@ final class Triage {
 
     private final PlannedWork planned;
     private final Optional<World> world;
+    /** The Swarm's nodes, and where each service runs and may run. Empty without a leader. */
     private final TaskMap taskMap;
+    /**
+     * The nodes whose absence is planned: their host is in maintenance mode, was stopped cleanly, or has just joined.
+     */
     private final List<TaskMap.Node> absentNodes;
     private final Optional<StaleNodes> stale;
 
@@ -75,7 +79,7 @@ final class Triage {
                 .filter(finding -> !triage.isPlanned(finding))
                 .filter(finding ->
                         triage.stale.filter(nodes -> nodes.explains(finding)).isEmpty())
-                .map(triage::noteIfHarmless);
+                .map(triage::downgradeIfHarmless);
         return Stream.concat(triaged, triage.reminders()).toList();
     }
 
@@ -102,6 +106,7 @@ final class Triage {
                 .toList());
     }
 
+    /** Returns whether the finding is an expected result of maintenance or of a planned absence. */
     private boolean isPlanned(Finding finding) {
         if (planned.inMaintenance() && isExpectedInMaintenance(finding.code())) {
             return true;
@@ -120,7 +125,11 @@ final class Triage {
         };
     }
 
-    private Finding noteIfHarmless(Finding finding) {
+    /**
+     * Turns a harmless finding into a note, which causes no alert, and returns other findings unchanged. A fault that
+     * is expected to pass becomes a <em>temporary</em> note, which does not resolve an alert that is already firing.
+     */
+    private Finding downgradeIfHarmless(Finding finding) {
         if (finding.code() == FindingCode.INSTANCE_FAULT && isDrained()) {
             return finding.asNote().withRemedy(List.of());
         }
@@ -134,20 +143,22 @@ final class Triage {
         }
         // While a host reboots, services on other hosts may fail too, because they depend on a service that is pinned
         // to it. This host is excluded, because after a restart it is listed as absent until it has reached a peer.
-        boolean hostReboots =
+        boolean otherHostReboots =
                 nodesOf(member -> planned.absent().contains(member.name()) && !member.maintenance()).stream()
                         .anyMatch(node -> !world.flatMap(World::nodeId).equals(Optional.of(node.id())));
-        boolean crashes = world.flatMap(ServiceHealth::of)
+        boolean keepsCrashing = world.flatMap(ServiceHealth::of)
                 .filter(health -> health.keepsFailing(finding.subject()))
                 .isPresent();
-        boolean rebootExplains =
-                hostReboots && (!crashes || taskMap.services().stream().anyMatch(this::isDownForPlannedWork));
-        boolean serves = finding.code() == FindingCode.SERVICE_DEGRADED
+        // A reboot explains a crash loop only if it has taken down some service that the crashing one may depend on.
+        boolean rebootExplains = otherHostReboots
+                && (!keepsCrashing || taskMap.services().stream().anyMatch(this::isDownForPlannedWork));
+        boolean degradedButServing = finding.code() == FindingCode.SERVICE_DEGRADED
                 && service.filter(taskMap::isRunning).isPresent()
-                && !crashes;
+                && !keepsCrashing;
         boolean inessential =
                 service.filter(found -> !found.spec().isEssential()).isPresent();
-        boolean temporary = (rebootExplains || (serves && haveReadyNodesChangedRecently()))
+        // Missing replicas are also expected for a while after nodes have come or gone, as Swarm reschedules tasks.
+        boolean temporary = (rebootExplains || (degradedButServing && haveReadyNodesChangedRecently()))
                 && service.filter(this::cannotStart).isEmpty();
         if (inessential) {
             return finding.asNote();
@@ -212,6 +223,7 @@ final class Triage {
                 && absentNodes.stream().map(TaskMap.Node::id).toList().containsAll(service.runningOn());
     }
 
+    /** Returns a reminder of the services that may only run on this node, or empty if there are none. */
     private Optional<Finding> findDependents(TaskMap.Node node) {
         List<String> names = taskMap.services().stream()
                 .filter(service ->
@@ -229,6 +241,9 @@ final class Triage {
                 List.of()));
     }
 
+    /**
+     * Returns the IDs of the nodes that the service may use, now or after their planned absence. The set is mutable.
+     */
     private Set<String> allowedNodes(TaskMap.Service service) {
         return taskMap.nodes().values().stream()
                 .filter(node -> node.active() || absentNodes.contains(node))

@@ -122,7 +122,8 @@ final class VrrpFindings {
     private void checkNoMaster(AddressGroup group) {
         boolean hasMaster = !group.membersIn(VrrpState.MASTER).isEmpty()
                 || group.advertisingMaster().isPresent();
-        // A host that has never responded to this agent may well own the VIP, so allow it time to connect.
+        // A host that has never responded to this agent may well own the VIP, so allow it time to connect. If this host
+        // is the only one listed, it must have loaded a member list to be sure that there are no others.
         boolean heardAll = agents.stream()
                         .allMatch(agent ->
                                 agent.isResponding() || agent.answeredAt().isPresent())

@@ -76,6 +76,7 @@ public final class ClusterMonitor {
         tracker.resume(open, HealClock.system().timestamp());
     }
 
+    /** Runs one scheduled step. While everything is healthy and stable, the other hosts are polled less often. */
     private void poll(AgentStatus status) {
         history.recordRepairs(status.healing().map(healing -> healing.round().world()));
         boolean healthy = status.peers().agents().stream()

@@ -72,6 +72,8 @@ public final class ClusterStatusCollector {
         if (ownServices.filter(ServiceList::current).isPresent()) {
             return Optional.empty();
         }
+        // If this host has an outdated list, only a manager with a leader knows more. If it has no list, any manager's
+        // last known list is better than nothing. The states are in order of preference.
         List<SwarmState> preferred = ownServices.isPresent()
                 ? List.of(SwarmState.HAS_LEADER)
                 : List.of(SwarmState.HAS_LEADER, SwarmState.NO_LEADER, SwarmState.ELECTING, SwarmState.DOCKER_DOWN);

@@ -116,7 +116,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         return new AddressForecast(group.addresses(), List.of(next.host()), millis, text);
     }
 
-    /** Returns the members that would win the election, if there is one. */
+    /** Returns the members that would win an election, or an empty list if the MASTER stays or nobody is eligible. */
     private static List<Member> findCandidates(List<Member> eligible, SimulatedLoss loss) {
         Optional<Member> master = eligible.stream()
                 .filter(member -> member.instance().state() == VrrpState.MASTER)
