@@ -26,6 +26,8 @@ import java.util.stream.Stream;
  * Works out, for one round of {@link AddressPolicy}, which local containers claim a VIP and how ready they are. A
  * container claims a VIP with the label {@code holdfast.address}. Every such container counts, whichever service it
  * belongs to.
+ *
+ * <p>A {@link Router} is this host's VRRP instance for one VIP.
  */
 final class AddressClaims {
     /**
@@ -108,6 +110,10 @@ final class AddressClaims {
                 .toList();
     }
 
+    /**
+     * Returns the container's state for this VIP. It is worse than the state that Docker reports if the container's
+     * main port is not published at the VIP, if its task is about to stop, or if Docker does not respond.
+     */
     private Claimant.State effectiveState(Claimant container, Router router) {
         InetAddress address = InetAddress.ofLiteral(router.address());
         if (container.findUnreachableMainPort(address).isPresent()) {

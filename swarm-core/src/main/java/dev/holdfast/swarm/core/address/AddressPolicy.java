@@ -198,12 +198,14 @@ public final class AddressPolicy {
     /** Rates this host, and adds the state that the next round needs. */
     private Assessment assess(Router router, Assessment previousAssessment) {
         List<Claim> localClaims = claims.localClaims(router);
+        // The VIP counts as claimed for a few seconds after its last container has gone, to bridge a replacement.
         Optional<Timestamp> lastClaimed = !localClaims.isEmpty() || isClaimedOnPeer(router)
                 ? Optional.of(world.now())
                 : previousAssessment.lastClaimed().filter(time -> time.isYoungerThan(REPLACEMENT_TIMEOUT, world.now()));
         State state = AddressReport.bestState(localClaims.stream());
         List<Integer> claimedPorts =
                 AddressReport.limitPorts(localClaims.stream().flatMap(claim -> claim.ports().stream()));
+        // A claimed VIP is judged by the ports of its containers, and any other VIP by the ports of the whole Swarm.
         Optional<List<Integer>> relevantPorts =
                 lastClaimed.isPresent() ? Optional.of(claimedPorts) : ports.clusterPorts();
         PortStatus portStatus = ports.compareWithPeers(router, relevantPorts, state, previousAssessment.portStatus());
@@ -224,6 +226,7 @@ public final class AddressPolicy {
                 && peers.values().stream().anyMatch(peer -> peer.claimStateFor(router.address()) != State.DOWN);
     }
 
+    /** Returns whether to start a handover now. While the rating stays the same, it is retried at an interval. */
     private boolean isHandoverDue(Router router, Verdict verdict, Assessment previous) {
         if (!verdict.handOver() || router.role() != ElectionRole.HOLDER) {
             return false;
@@ -249,6 +252,8 @@ public final class AddressPolicy {
         }
         // A SHARED VIP also comes from the configuration file, so it must keep a MASTER even if no container runs.
         boolean needsContainer = router.kind() != Kind.SHARED;
+        // Without a container, this host must release the VIP. The exception is a MASTER that has no successor and
+        // whose container may just be being replaced; see REPLACEMENT_TIMEOUT.
         if (needsContainer && state == State.DOWN && !(recentlyClaimed && hasNoSuccessor(router))) {
             return Optional.of(new Verdict(Fitness.UNFIT, describe(state), /* handOver= */ false));
         }
@@ -282,13 +287,13 @@ public final class AddressPolicy {
      */
     private Optional<Verdict> rateByGossip(Router router) {
         List<Integer> clusterPorts = ports.clusterPorts().orElse(List.of());
-        Optional<AgentReport> healer = RejoinGossipRule.findRecoveringManagerMissingFromGossip(world);
-        if (healer.isEmpty() || router.kind() != Kind.CONFIGURED || clusterPorts.isEmpty()) {
+        Optional<AgentReport> recoveringManager = RejoinGossipRule.findRecoveringManagerMissingFromGossip(world);
+        if (recoveringManager.isEmpty() || router.kind() != Kind.CONFIGURED || clusterPorts.isEmpty()) {
             return Optional.empty();
         }
-        AddressReport healerReport = healer.get().serving();
-        if (healerReport.roleFor(router.address()) == ElectionRole.OUT
-                || ports.hasBetterPortsThan(healer.get().agent(), router, clusterPorts)) {
+        AddressReport managerReport = recoveringManager.get().serving();
+        if (managerReport.roleFor(router.address()) == ElectionRole.OUT
+                || ports.hasBetterPortsThan(recoveringManager.get().agent(), router, clusterPorts)) {
             return Optional.empty();
         }
         return Optional.of(

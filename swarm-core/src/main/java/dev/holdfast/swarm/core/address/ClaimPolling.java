@@ -42,6 +42,7 @@ final class ClaimPolling {
 
     /** Returns the queries that keep the claims current, and the messages that warn peers of stopping tasks. */
     static List<PollRequest> pollRequests(World world) {
+        // Containers cannot claim a CONFIGURED VIP, which comes only from the configuration file.
         boolean nothingClaimable =
                 world.addressTracking().routers().stream().allMatch(router -> router.kind() == Kind.CONFIGURED);
         List<PollRequest> requests = new ArrayList<>();

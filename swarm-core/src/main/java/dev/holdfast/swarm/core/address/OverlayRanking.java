@@ -67,8 +67,8 @@ final class OverlayRanking {
     }
 
     /**
-     * Returns whether the peer has fewer dead links than this host, even if all of its pending links turn out to be
-     * dead.
+     * Returns whether the peer has at least one working link, and has fewer dead links than this host even if all of
+     * its pending links turn out to be dead.
      */
     static boolean isBetterThanThisHost(String peer, World world) {
         int localDeadLinks = Collections.frequency(

@@ -40,6 +40,9 @@ import java.util.stream.Stream;
  * The rating depends on two values, which change only after the comparison has been stable for a delay:
  * {@code missingPorts}, the ports that fail here but work on a better peer, and {@code proven}, which is true once the
  * host has had no missing ports.
+ *
+ * <p>A {@link Router} is this host's VRRP instance for one VIP. Its role is {@code HOLDER} while it is MASTER, and
+ * {@code OUT} while it takes no part in the election.
  */
 final class PortRanking {
     private static final int PROBERS_PER_HOST = 2;
@@ -90,6 +93,7 @@ final class PortRanking {
 
     /** Returns the request to probe the ports, or empty if there is nothing to probe. */
     static Optional<PollRequest> pollRequest(World world, Map<String, AddressReport> peers) {
+        // The comparison is already BEHIND, but missingPorts stays empty until the downgrade delay has passed.
         boolean aboutToBeDowngraded = world.addressTracking().assessments().values().stream()
                 .map(AddressTracking.Assessment::portStatus)
                 .anyMatch(status -> status.comparison() == PortComparison.BEHIND

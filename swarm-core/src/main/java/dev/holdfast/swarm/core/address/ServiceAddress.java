@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /**
  * The status of a VIP that containers may claim with the label {@code holdfast.address}. The findings and the metrics
- * read this record, and {@code holdfast status --json} prints it as it is.
+ * read this record, and {@code holdfast status --json} serializes it, so the component names are also JSON keys.
  *
  * @param address the VIP
  * @param service the names of the services that claim the VIP, for display; empty if there is none

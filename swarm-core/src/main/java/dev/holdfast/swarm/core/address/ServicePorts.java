@@ -50,6 +50,10 @@ final class ServicePorts {
         return peers.flatMap(peer -> peer.serving().paths().stream()).findFirst();
     }
 
+    /**
+     * Derives the ports to probe from the leader's list of services: the ports by which hosts are compared, the ports
+     * of the ingress routing mesh that show whether Docker's firewall rules exist, and the overlay networks' UDP port.
+     */
     private static ClientPaths read(World world, Workload workload) {
         List<Integer> compared = chooseComparedPorts(world);
         List<Integer> mesh = workload.services().stream()
@@ -80,10 +84,10 @@ final class ServicePorts {
                 : webPorts;
     }
 
-    private static List<Integer> tcpPorts(World world, BiPredicate<SwarmService, PublishedPort> counts) {
+    private static List<Integer> tcpPorts(World world, BiPredicate<SwarmService, PublishedPort> isIncluded) {
         return AddressReport.limitPorts(AddressClaims.services(world)
                 .filter(service -> service.wantsTasks() && service.isEssential() && !claimsAddress(service, world))
-                .flatMap(service -> service.ports().stream().filter(port -> counts.test(service, port)))
+                .flatMap(service -> service.ports().stream().filter(port -> isIncluded.test(service, port)))
                 .filter(port -> port.protocol().equals("tcp"))
                 .map(PublishedPort::port));
     }
@@ -96,7 +100,10 @@ final class ServicePorts {
                 .anyMatch(router -> router.kind() != Kind.CONFIGURED && addresses.contains(router.address()));
     }
 
-    /** Returns the compared ports that the service publishes in host mode. */
+    /**
+     * Returns the ports that the service publishes in host mode and by which hosts are compared. The list is empty if
+     * the service claims a VIP of its own.
+     */
     static List<PublishedPort> comparedInHostMode(SwarmService service, World world) {
         return world.addressTracking().comparedPorts().stream()
                 .map(port -> new PublishedPort("tcp", port, /* ingress= */ false))

@@ -21,6 +21,7 @@ public record OwnNode(
         long epoch,
         Availability availability) {
 
+    /** Returns the record for a node that no leader has listed yet, so that only its ID and address are known. */
     private static OwnNode unlisted(String id, Optional<String> address) {
         return new OwnNode(
                 id,

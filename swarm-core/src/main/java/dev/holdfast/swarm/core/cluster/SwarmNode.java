@@ -88,7 +88,10 @@ public record SwarmNode(
         return state == NodeState.READY;
     }
 
-    /** Returns whether the node accepts new tasks. */
+    /**
+     * Returns whether the operator has left the node active. It takes no new tasks if it is also
+     * {@linkplain #isCordoned cordoned} by Holdfast.
+     */
     public boolean isActive() {
         return availability == Availability.ACTIVE;
     }

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
  * @param managers the leader's list of managers or, without a leader, Docker's {@code RemoteManagers}
  * @param nodes the leader's list of all nodes; empty without a leader
  * @param cluster the Swarm's settings; empty without a leader
- * @param observedNanos the monotonic time of the poll, by which {@code track.swarm} distinguishes and counts
- *     polls
+ * @param observedNanos the time of the poll on the monotonic clock. The {@code track.swarm} tracker uses it to tell a
+ *     new poll from one that it has already counted
  * @param dockerFault the cause, if it is recognized, of a Docker daemon that is down or a node that is broken
  */
 public record SwarmSnapshot(

@@ -52,8 +52,8 @@ public record SwarmTask(
             Pattern.compile("No chain/target/match|Chain 'DOCKER[A-Z-]{0,20}' does not exist");
 
     /**
-     * Indexes the tasks, and returns a function that looks up the tasks of a service. There can be thousands of
-     * both.
+     * Indexes the tasks, and returns a function that looks up the tasks of a service. The index avoids a scan per
+     * service, because a Swarm can have thousands of services and tasks.
      */
     public static Function<SwarmService, List<SwarmTask>> byService(List<SwarmTask> tasks) {
         Map<String, List<SwarmTask>> groups = tasks.stream().collect(Collectors.groupingBy(SwarmTask::serviceId));

@@ -13,6 +13,8 @@ import java.util.Set;
  * volumes and bind mounts (its {@code VolumesFilter} only considers cluster volumes). {@link DataSafety} protects such
  * a service with a pin, a placement constraint that keeps the service on the host with its data.
  *
+ * <p>The {@link TaskMap} is the saved record of which services ran on which nodes, and of where their data is.
+ *
  * @param service the service and the nodes on which it last ran
  * @param dataHosts the names of the hosts that have the service's data
  * @param kind whether a pin can protect the service
@@ -56,7 +58,7 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
     private static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
         SwarmService spec = service.spec();
         List<String> dataHosts = taskMap.dataNodesOf(service).current();
-        // The tasks of a global service never move.
+        // Global services and jobs have no replicas. The tasks of a global service never move.
         boolean hasMovableReplicas = spec.replicas() > 0;
         boolean hasNeverRun = dataHosts.isEmpty();
         if (!spec.localData() || !hasMovableReplicas || spec.isPinned() || hasNeverRun) {

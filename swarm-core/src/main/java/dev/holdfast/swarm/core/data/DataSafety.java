@@ -29,6 +29,9 @@ import java.util.stream.Stream;
  *
  * <p>One-shot services (restart policy {@code none}) need a pin only when Holdfast starts them, because Swarm never
  * replaces their tasks.
+ *
+ * <p>The {@link TaskMap} is the saved record of which services ran on which nodes, and of where their data is. Each
+ * {@link DataRisk} is a service that could be moved away from its data.
  */
 public final class DataSafety {
 
@@ -59,6 +62,9 @@ public final class DataSafety {
             return Optional.empty();
         }
 
+        // Pins cannot be added without a leader. The actions that run without one are safe for other reasons: a forced
+        // recovery is covered by checkForce, a daemon whose Swarm node has stopped runs no tasks, and a worker restarts
+        // Docker only after a manager has stopped its tasks.
         if (!world.hasLeader()) {
             // Pins need a leader. A forced recovery is covered by checkForce, a stuck node runs no tasks, and a worker
             // restarts Docker only after a manager has stopped its tasks.
@@ -79,9 +85,11 @@ public final class DataSafety {
     }
 
     /**
-     * Pins the services that may move when the action stops the tasks of the drained nodes, or else of this node. It
-     * never refuses: that would block the repairs after a forced recovery, which has already stopped or lost these
-     * tasks.
+     * Pins the services that may move when the action stops tasks. A drain stops the tasks of the drained nodes, and
+     * any other action stops those of this node.
+     *
+     * <p>This check never refuses. A refusal would block the repairs after a forced recovery, which has already stopped
+     * or lost these tasks.
      */
     private static Optional<Plan> pinBeforeStoppingTasks(Plan.Act proposed, List<DataRisk> risks, World world) {
         TaskMap taskMap = world.persistentState().taskMap();

@@ -153,6 +153,7 @@ public record Outage(
                 || !Collections.disjoint(service.runningOn(), nodesWithoutReport);
     }
 
+    /** Returns whether a leader could start the service on a surviving node, together with its data if it has any. */
     private static boolean isSchedulable(TaskMap.Service service, Set<String> survivingNodes, TaskMap taskMap) {
         if (service.spec().oneShot()) {
             return false;

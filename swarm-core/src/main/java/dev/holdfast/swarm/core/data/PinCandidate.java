@@ -103,6 +103,7 @@ public record PinCandidate(
         if (data.current().size() != 1) {
             return data.current().isEmpty() ? Status.NOT_STARTED : Status.SEVERAL_HOSTS;
         }
+        // The current hosts are where the service last ran. The former ones still have data from before a move.
         if (!data.former().isEmpty()) {
             return Status.MOVED;
         }

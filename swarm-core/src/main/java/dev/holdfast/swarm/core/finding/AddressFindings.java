@@ -40,7 +40,7 @@ public final class AddressFindings {
         AddressTracking local = world.addressTracking();
         Stream<Finding> addressFindings = addresses.stream().flatMap(address -> checkAddress(address, world));
         Stream<Finding> routerFindings = local.agentName().stream()
-                .flatMap(host -> local.routers().stream().flatMap(router -> checkRouter(router, host, world)));
+                .flatMap(host -> local.routers().stream().flatMap(router -> checkVrrpInstance(router, host, world)));
         Stream<Finding> containerFindings = local.agentName().stream()
                 .flatMap(host ->
                         local.containers().stream().flatMap(container -> checkContainer(container, allowed, host)));
@@ -122,7 +122,7 @@ public final class AddressFindings {
     }
 
     /** Checks this host's VRRP instance for one VIP: whether it can run, and whether its container responds. */
-    private static Stream<Finding> checkRouter(Router router, String host, World world) {
+    private static Stream<Finding> checkVrrpInstance(Router router, String host, World world) {
         AddressTracking local = world.addressTracking();
 
         if (router.kind() == Kind.UNUSABLE) {
@@ -183,6 +183,7 @@ public final class AddressFindings {
                 claimedAddresses.flatMap(address -> checkBindings(container, address, host).stream()));
     }
 
+    /** Reports a container whose main port (its lowest), or all of whose ports, are not published at the VIP. */
     private static Optional<Finding> checkBindings(Claimant container, String address, String host) {
         InetAddress literal = InetAddress.ofLiteral(address);
         Optional<Integer> missingPort = container.findUnreachableMainPort(literal);

@@ -171,7 +171,8 @@ public final class Advice {
 
     /**
      * Returns the steps to put in a notification. A procedure with several steps is replaced with the generic remedy,
-     * because its commands may be outdated, and even harmful, by the time that someone reads them.
+     * because its commands may be outdated, and even harmful, by the time that someone reads them. The findings about
+     * an unreachable host and a missing leader always keep their own steps.
      */
     public static List<String> forMessage(Finding finding, String sender) {
         boolean isProcedure = finding.remedy().size() > 1

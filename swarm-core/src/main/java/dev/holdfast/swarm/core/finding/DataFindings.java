@@ -37,6 +37,8 @@ import java.util.stream.Stream;
  * may be at risk of moving away from its data, may have moved already, or may be waiting for the host with its
  * data. The findings also show the pins (temporary placement constraints) and drains with which Holdfast
  * protects data.
+ *
+ * <p>The {@link TaskMap} is the saved record of which services ran on which nodes, and of where their data is.
  */
 public final class DataFindings {
 
@@ -76,7 +78,7 @@ public final class DataFindings {
         }
         List<Finding> findings = new ArrayList<>(PlacementFindings.of(world, taskMap));
         findings.addAll(checkCordonedNodes(world, taskMap));
-        findings.addAll(checkUnguardedNodes(world, taskMap));
+        findings.addAll(checkUnpausedDownNodes(world, taskMap));
         findings.addAll(checkSharedVolumes(world, taskMap));
         findings.addAll(checkUnpinnedServices(world, taskMap));
         checkStackFiles(taskMap).ifPresent(findings::add);
@@ -85,6 +87,10 @@ public final class DataFindings {
         return byCode.values().stream().flatMap(DataFindings::truncate).toList();
     }
 
+    /**
+     * Reports services that have, or recently had, two containers on the same volume. Services with the update order
+     * {@code start-first} are skipped, because their operator has asked for that overlap.
+     */
     private static List<Finding> checkSharedVolumes(World world, TaskMap taskMap) {
         Map<String, Set<SharedVolume>> byHost = new TreeMap<>();
         for (KnownPeers.Peer peer : world.peers().all()) {
@@ -155,7 +161,11 @@ public final class DataFindings {
                 Advice.remedy(FindingCode.VOLUME_SHARED)));
     }
 
-    private static List<Finding> checkUnguardedNodes(World world, TaskMap taskMap) {
+    /**
+     * Reports the nodes with stateful services that are down, and that the policy keeps Holdfast from pausing. When
+     * such a node returns, Swarm may start new tasks beside its old ones.
+     */
+    private static List<Finding> checkUnpausedDownNodes(World world, TaskMap taskMap) {
         return world.nodes().stream()
                 .filter(node -> !world.policy().repairsAutomatically() && node.state() == NodeState.DOWN)
                 .filter(node -> node.isActive()
@@ -173,6 +183,7 @@ public final class DataFindings {
                 .toList();
     }
 
+    /** Adds a note for each node that Holdfast has paused or drained. */
     private static List<Finding> checkCordonedNodes(World world, TaskMap taskMap) {
         return world.nodes().stream()
                 .filter(SwarmNode::isCordoned)
@@ -213,6 +224,7 @@ public final class DataFindings {
                             ? ", so Holdfast may not recover a lost quorum automatically."
                             : ".");
         }
+        // "holdfast pin --all" skips entry points (such as DNS servers and reverse proxies) and finished jobs.
         boolean mustBeNamed = world.workload().stream()
                 .flatMap(workload -> workload.services().stream())
                 .anyMatch(service ->

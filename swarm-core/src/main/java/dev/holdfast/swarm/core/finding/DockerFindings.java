@@ -127,6 +127,7 @@ final class DockerFindings {
                             "To tolerate the loss of any one host, run three managers: sudo docker node promote HOST")
                     .asNote());
         }
+        // "managers" counts the nodes with the manager role, whereas the quorum counts only the members of Raft.
         if (quorum.members() < 2) {
             // A forced recovery has just removed the other managers, whose absence is already reported.
             return List.of();

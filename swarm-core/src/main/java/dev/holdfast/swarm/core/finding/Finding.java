@@ -162,6 +162,7 @@ public record Finding(
                 code, Severity.NOTE, subject, title, detail, remedy, host, remote, outage, true, failsOn, effects);
     }
 
+    /** Returns a copy that says whether its service is completely down, as opposed to degraded. */
     public Finding withOutage(boolean servesNobody) {
         return new Finding(
                 code,
@@ -178,6 +179,7 @@ public record Finding(
                 effects);
     }
 
+    /** Returns a copy with the given {@link #failsOn}, by which {@link RootCauses} matches effects to their causes. */
     public Finding failingOn(List<String> hosts) {
         return new Finding(
                 code, severity, subject, title, detail, remedy, host, remote, outage, temporary, hosts, effects);

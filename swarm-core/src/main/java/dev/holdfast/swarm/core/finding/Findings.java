@@ -50,17 +50,19 @@ public final class Findings {
                         "Reason: " + Plan.internalError(e).explanation() + "."));
             }
         }
-        findings.replaceAll(finding -> locate(finding, world));
-        Optional<Finding> stopped = RecoveryOutcome.of(world).flatMap(outcome -> checkRecovery(outcome, round, host));
-        stopped.ifPresent(findings::add);
+        findings.replaceAll(finding -> withPossibleCauses(finding, world));
+        Optional<Finding> stoppedRecovery =
+                RecoveryOutcome.of(world).flatMap(outcome -> checkRecovery(outcome, round, host));
+        stoppedRecovery.ifPresent(findings::add);
         round.plans().forEach((rule, plan) -> {
-            if (rule != Rules.RECOVER || stopped.isEmpty()) {
+            // The finding about a recovery that has come to a halt already explains why its rule refuses.
+            if (rule != Rules.RECOVER || stoppedRecovery.isEmpty()) {
                 checkRefusal(rule, plan, world, host)
                         .ifPresent(finding -> findings.add(finding.failingOn(List.of(host))));
             }
         });
 
-        if (stopped.isEmpty() && Recovery.isHealing(world)) {
+        if (stoppedRecovery.isEmpty() && Recovery.isHealing(world)) {
 
             findings.add(new Finding(
                     FindingCode.RECOVERY_IN_PROGRESS,
@@ -110,7 +112,7 @@ public final class Findings {
     }
 
     /** Adds the managers or services whose failure would explain the finding, for use by {@link RootCauses}. */
-    private static Finding locate(Finding finding, World world) {
+    private static Finding withPossibleCauses(Finding finding, World world) {
         return switch (finding.code()) {
             case NO_FAULT_TOLERANCE ->
                 finding.failingOn(world.nodes().stream()
@@ -133,7 +135,7 @@ public final class Findings {
 
     /** Reports a rule that keeps refusing its repair. */
     private static Optional<Finding> checkRefusal(Rules rule, Plan plan, World world, String host) {
-        // A refused force is already explained in the finding about the missing leader.
+        // A refused forced recovery is already explained in the finding about the missing leader.
         if (rule == Rules.FORCE || !(plan instanceof Plan.Refuse)) {
             return Optional.empty();
         }

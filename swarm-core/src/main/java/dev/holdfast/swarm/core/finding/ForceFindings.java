@@ -39,6 +39,7 @@ public final class ForceFindings {
         return findings;
     }
 
+    /** Reports a Swarm node that only the operator can repair, with the cause and the steps from the diagnosis. */
     private static Finding brokenNodeFinding(Diagnosis diagnosis, String host, World world) {
         // If a manager still has a leader after its address has changed, it must be the only manager, so all other
         // nodes have lost contact with the Swarm.
@@ -51,6 +52,7 @@ public final class ForceFindings {
                 diagnosis.steps());
     }
 
+    /** Warns in advance of the conditions that would keep this host from forcing a new cluster. */
     private static List<Finding> checkBlockers(World world, String host) {
         List<Finding> findings = new ArrayList<>();
         // A single manager has no quorum to lose, but its other repairs still need a writable journal.
@@ -71,7 +73,10 @@ public final class ForceFindings {
         return findings;
     }
 
-    /** Warns if the disk is full, so that the journal is using up the space that it has reserved. */
+    /**
+     * Warns if the disk is full, so that the journal (the agent's log of its own actions) is using up the space that it
+     * has reserved.
+     */
     private static Optional<Finding> checkDiskSpace(World world, String host) {
         return world.result(new Query.CheckStorage())
                 .filter(disk -> disk.state() == StorageStatus.State.ON_RESERVE)

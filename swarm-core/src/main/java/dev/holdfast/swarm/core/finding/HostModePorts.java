@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 
 /**
  * Warns about host-mode ports that are unreachable at the VIP. Unlike an ingress port, such a port is open only on the
- * nodes that run a task of its service, and the VRRP MASTER may not be one of them.
+ * nodes that run a task of its service, and the VRRP MASTER is not necessarily one of them.
  */
 final class HostModePorts {
     private HostModePorts() {}
@@ -49,8 +49,9 @@ final class HostModePorts {
     }
 
     /**
-     * Describes the host-mode TCP ports that are open only on other hosts. Skips services that may not run on this node
-     * or that have their own VIP, because their clients do not use this host's VIP.
+     * Describes the host-mode TCP ports that are open only on other hosts. Two kinds of services are skipped, because
+     * their clients do not use this host's VIP: those whose placement constraints exclude this node, and those that
+     * have their own VIP.
      */
     private static List<String> describeRemotePorts(SwarmSnapshot snapshot, Workload workload) {
         var tasksOf = SwarmTask.byService(workload.tasks());
@@ -72,7 +73,7 @@ final class HostModePorts {
                         new Workload(List.of(service), tasksOf.apply(service), /* includesEndedTasks= */ true);
                 List<String> hosts = hostsRunning(serviceWorkload, snapshot);
                 boolean hasReplicas = service.replicas() > 0;
-                if (hasReplicas && !hosts.isEmpty() && mayRunHere(service, serviceWorkload, snapshot)) {
+                if (hasReplicas && !hosts.isEmpty() && constraintsAllowThisNode(service, serviceWorkload, snapshot)) {
                     descriptions.add("port " + port.port() + " of " + service.name() + " is published only on "
                             + String.join(", ", hosts));
                 }
@@ -82,7 +83,7 @@ final class HostModePorts {
     }
 
     /** Returns true unless the service's constraints are known to exclude this node. */
-    private static boolean mayRunHere(SwarmService service, Workload workload, SwarmSnapshot snapshot) {
+    private static boolean constraintsAllowThisNode(SwarmService service, Workload workload, SwarmSnapshot snapshot) {
         Set<String> eligible =
                 Placements.of(workload, snapshot.nodes()).eligibleNodes().get(service.id());
         return eligible == null || eligible.stream().anyMatch(snapshot::isOwnNode);

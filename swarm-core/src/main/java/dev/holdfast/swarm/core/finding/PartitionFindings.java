@@ -39,9 +39,10 @@ public final class PartitionFindings {
     }
 
     /**
-     * Warns the majority side about a <em>rival</em>: a manager that became unreachable together with the witness, the
-     * device that a manager must reach before it may force a new cluster. If both are on the other side of a partition,
-     * the rival concludes that the majority has failed, and may force a new cluster.
+     * Warns the majority side that it can reach neither the witness nor one of the other managers, which is then called
+     * a <em>rival</em>. The witness is the device that a manager must reach before it may force a new cluster. If the
+     * rival and the witness are both on the other side of a partition, the rival still reaches the witness, concludes
+     * that the majority has failed, and may force a new cluster.
      */
     private static Optional<Finding> checkPartition(World world) {
         if (!PartitionDetector.hasRival(world) || !world.hasLeader()) {
@@ -94,6 +95,7 @@ public final class PartitionFindings {
         String cause = describeForce(superseded);
         String dismiss = "sudo holdfast dropped --dismiss   # ";
         List<DroppedChange> dropped = superseded.dropped();
+        // The count is absent until Holdfast has compared the old state of the Swarm with the new one.
         if (superseded.droppedCount().isEmpty() || dropped.isEmpty()) {
             boolean compared = superseded.droppedCount().isPresent();
             String outcome = compared

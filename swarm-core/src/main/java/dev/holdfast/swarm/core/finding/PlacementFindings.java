@@ -60,6 +60,7 @@ final class PlacementFindings {
         return findings;
     }
 
+    /** Returns whether Holdfast has paused or drained the node, and no agent is reporting from it. */
     private static boolean isAbsent(SwarmNode node, World world) {
         return node.isCordoned() && Measurements.agentOn(node.id(), world).isEmpty();
     }
@@ -191,7 +192,10 @@ final class PlacementFindings {
                 .toList();
     }
 
-    /** Any {@code docker service update} may restart and so move a service, unless it is constrained to its host. */
+    /**
+     * Returns the option that keeps the service on the host, or an empty string if a constraint already does. Without a
+     * constraint, any {@code docker service update} may restart the service on another host.
+     */
     private static String optionToStayOn(String host, SwarmService spec, TaskMap taskMap) {
         return hostConstraints(spec).isEmpty() ? constraintOption(host, taskMap) : "";
     }

@@ -250,19 +250,23 @@ public final class RootCauses {
         return findRoot(cause, causeByEffect).equals(effect);
     }
 
-    /** Attaches the effects to their cause. The remedy of the cause replaces theirs. */
+    /** Attaches the effects to their cause. The remedy of the cause replaces theirs, unless they need their own. */
     private static Finding attachEffects(Finding cause, List<Finding> effects) {
         // In a split-brain, each side considers the other side lost, so following the remedies of the effects would do
         // harm. Likewise, a host that only seems missing because it has a clone must not be removed.
         boolean misleads = cause.code() == TWO_LEADERS || cause.code() == DUPLICATE_NAME;
         return cause.withEffects(effects.stream()
-                .map(effect -> !misleads
-                                && (OBSTACLES.contains(effect.code())
-                                        || (effect.code() == cause.code()
-                                                && !effect.remedy().equals(cause.remedy())))
-                        ? effect
-                        : effect.withRemedy(List.of()))
+                .map(effect -> !misleads && needsOwnRemedy(effect, cause) ? effect : effect.withRemedy(List.of()))
                 .toList());
+    }
+
+    /**
+     * Returns whether the remedy of the cause leaves the effect unfixed: the effect is one of the {@link #OBSTACLES},
+     * or is the same kind of problem with a different remedy, such as a second unreachable host.
+     */
+    private static boolean needsOwnRemedy(Finding effect, Finding cause) {
+        return OBSTACLES.contains(effect.code())
+                || (effect.code() == cause.code() && !effect.remedy().equals(cause.remedy()));
     }
 
     /** Returns whether an effect tells the operator more than its cause and the effects before it do. */
@@ -274,11 +278,14 @@ public final class RootCauses {
         }
         return switch (effect.code()) {
             case HOST_UNREACHABLE, DATA_HOST_UNAVAILABLE -> true;
-            case SERVICE_DEGRADED, JOB_FAILED -> !has(cause, DATA_HOST_UNAVAILABLE, effect);
+            // Each service is shown once, with its most specific finding.
+            case SERVICE_DEGRADED, JOB_FAILED -> !groupContains(cause, DATA_HOST_UNAVAILABLE, effect);
+            // Show a complete outage always, and a partial one only if a lost host or node has caused it and the
+            // service is not already shown as degraded.
             case SERVICE_UNREACHABLE ->
                 effect.outage()
                         || ((HOST_FAILURES.contains(cause.code()) || cause.code() == NODE_DOWN)
-                                && !has(cause, SERVICE_DEGRADED, effect));
+                                && !groupContains(cause, SERVICE_DEGRADED, effect));
             default -> OBSTACLES.contains(effect.code()) || effect.code() == cause.code();
         };
     }
@@ -287,7 +294,7 @@ public final class RootCauses {
      * Returns whether the cause, or one of its effects, has the given code and the same subject as {@code effect}. A
      * note does not count if {@code effect} is a warning or an error.
      */
-    private static boolean has(Finding cause, FindingCode code, Finding effect) {
+    private static boolean groupContains(Finding cause, FindingCode code, Finding effect) {
         return cause.flatten()
                 .filter(other -> other.isProblem() || !effect.isProblem())
                 .anyMatch(other -> other.code() == code && other.subject().equals(effect.subject()));
@@ -308,8 +315,8 @@ public final class RootCauses {
     }
 
     /**
-     * Returns whether two findings share one entry. All unreachable hosts do, whereas {@code holdfast doctor} lists
-     * each of its own findings separately.
+     * Returns whether two findings belong in one entry: they have the same code, severity and subject. All unreachable
+     * hosts share an entry too. The findings that only {@code holdfast doctor} reports are never merged.
      */
     private static boolean isSameFailure(Finding first, Finding second) {
         if (first.code() != second.code()

@@ -129,6 +129,7 @@ public final class ServiceFindings {
                         .withOutage(
                                 faults.stream().anyMatch(fault -> fault.nodeId().isPresent())
                                         && !PortCheck.answersAnywhere(name, world));
+            // SERVICE_DEGRADED. Its subject is the whole Swarm if Docker does not list the services; see keyOf.
             default ->
                 name.equals(Finding.SWARM)
                         ? new Finding(
@@ -210,6 +211,7 @@ public final class ServiceFindings {
                         || service.template().periodic());
     }
 
+    /** Returns whether the service publishes a port through the ingress routing mesh. */
     private static boolean usesMesh(String name, World world) {
         return servicesNamed(name, world)
                 .flatMap(service -> service.ports().stream())
@@ -220,7 +222,11 @@ public final class ServiceFindings {
         return servicesNamed(name, world).flatMap(service -> new TaskHistory(tasksOf(service, world)).openFailures());
     }
 
-    /** Returns the hosts whose loss or firewall explains why the service lacks tasks. */
+    /**
+     * Returns the hosts whose loss or firewall explains why the service lacks tasks, so that {@link RootCauses} can
+     * group the finding under theirs. Hosts that lack Docker's iptables chains take precedence. A lost host is not
+     * blamed for a service that is in a crash loop, or that was failing to start anyway.
+     */
     private static List<String> findResponsibleHosts(String name, List<CheckResult> faults, World world) {
         List<String> withoutChains = namesOf(
                 failedTasks(name, world).filter(SwarmTask::lacksFirewallChain).map(SwarmTask::nodeId), world);
@@ -241,6 +247,8 @@ public final class ServiceFindings {
         if (history.wasFailingToStart(lost)) {
             return List.of();
         }
+        // If all nodes that the service may run on are lost, that explains everything. Otherwise, the task history must
+        // show that the missing tasks ran on lost nodes.
         Stream<String> blamed = lost.size() == allowed.size() ? lost.stream() : history.findLostNodes(lost).stream();
         return namesOf(blamed.map(Optional::of), world);
     }
@@ -256,10 +264,12 @@ public final class ServiceFindings {
                     .toList();
             return hostsOf(ofHosts, world).containsAll(failing) ? failing : List.of();
         }
+        // A service that refuses connections everywhere is at fault itself, because the packets do arrive.
         if (faults.stream().allMatch(fault -> fault.kind() == CheckResult.Kind.PORT)
                 && !PortCheck.answersAnywhere(name, world)) {
             return List.of();
         }
+        // The routing mesh forwards a connection from any node to a node with a task, so either may be at fault.
         Stream<Optional<String>> withTasks = servicesNamed(name, world)
                 .flatMap(service -> tasksOf(service, world).stream())
                 .filter(SwarmTask::mayRun)
@@ -279,6 +289,7 @@ public final class ServiceFindings {
                 : show;
     }
 
+    /** Returns whether Swarm's scheduler has left a task of the service pending although a node is available. */
     private static boolean isStranded(String name, World world) {
         return servicesNamed(name, world)
                 .anyMatch(service -> PendingTasks.isStranded(service, tasksOf(service, world), world));

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  */
 public final class SubnetOverlap {
 
+    /** The subnets that a remedy may suggest instead. The first one that is not in use is chosen. */
     private static final List<Subnet> REPLACEMENTS = Stream.of("10.255.0.0/24", "172.31.255.0/24", "192.168.255.0/24")
             .flatMap(cidr -> Subnet.parse(cidr).stream())
             .toList();
@@ -54,7 +55,7 @@ public final class SubnetOverlap {
      */
     public static List<Finding> check(
             List<OverlayNetwork> networks, List<Subnet> local, List<SwarmService> services, boolean portsFail) {
-        List<String> inMesh = services.stream()
+        List<String> meshServices = services.stream()
                 .filter(service -> service.ports().stream().anyMatch(SwarmService.PublishedPort::ingress))
                 .map(SwarmService::name)
                 .sorted()
@@ -62,7 +63,7 @@ public final class SubnetOverlap {
         List<Subnet> taken = Stream.concat(
                         local.stream(), networks.stream().flatMap(network -> network.subnets().stream()))
                 .toList();
-        String free = REPLACEMENTS.stream()
+        String freeSubnet = REPLACEMENTS.stream()
                 .filter(candidate -> taken.stream().noneMatch(candidate::overlaps))
                 .findFirst()
                 .map(Subnet::toString)
@@ -73,17 +74,20 @@ public final class SubnetOverlap {
                     .filter(subnet -> local.stream().anyMatch(subnet::overlaps))
                     .findFirst()
                     .ifPresent(subnet -> {
-                        Finding finding = describe(network, subnet, free, inMesh);
+                        Finding finding = describe(network, subnet, freeSubnet, meshServices);
+                        // The overlap does harm only if it covers this host's own address, and then only if a service
+                        // uses the routing mesh (for the ingress network) or ports are failing (for any other network).
                         boolean hasThisHost =
                                 local.stream().map(Subnet::address).anyMatch(subnet::contains);
-                        boolean harms = hasThisHost && (network.ingress() ? !inMesh.isEmpty() : portsFail);
+                        boolean harms = hasThisHost && (network.ingress() ? !meshServices.isEmpty() : portsFail);
                         findings.add(harms ? finding : finding.asNote());
                     });
         }
         return findings;
     }
 
-    private static Finding describe(OverlayNetwork network, Subnet subnet, String free, List<String> inMesh) {
+    private static Finding describe(
+            OverlayNetwork network, Subnet subnet, String freeSubnet, List<String> meshServices) {
         String name = network.name();
         String title = "Docker network " + name + " (" + subnet + ") overlaps with the hosts' own network";
         if (!network.ingress()) {
@@ -92,18 +96,18 @@ public final class SubnetOverlap {
                     name,
                     title,
                     "Its containers cannot communicate with devices in that address range.",
-                    "Give the network an unused subnet in its stack file, as in ipam: { config: [{ subnet: " + free
-                            + " }] }. Then remove the stack and deploy it again.");
+                    "Give the network an unused subnet in its stack file, as in ipam: { config: [{ subnet: "
+                            + freeSubnet + " }] }. Then remove the stack and deploy it again.");
         }
         List<String> remedy = new ArrayList<>();
-        if (!inMesh.isEmpty()) {
+        if (!meshServices.isEmpty()) {
             remedy.add("sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each ingress port of "
-                    + Excerpt.join(", ", inMesh));
+                    + Excerpt.join(", ", meshServices));
         }
         remedy.add("sudo docker network rm " + name);
-        remedy.add("sudo docker network create --driver overlay --ingress --subnet " + free + " " + name
+        remedy.add("sudo docker network create --driver overlay --ingress --subnet " + freeSubnet + " " + name
                 + "   # retry if the old network still exists");
-        if (!inMesh.isEmpty()) {
+        if (!meshServices.isEmpty()) {
             remedy.add(
                     "sudo docker service update --publish-add PORT:TARGET_PORT SERVICE   # or deploy the stacks again");
         }

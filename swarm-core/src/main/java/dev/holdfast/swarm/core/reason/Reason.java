@@ -13,7 +13,7 @@ import java.util.Optional;
  */
 public enum Reason implements LabeledEnum {
 
-    // Reasons of the gate: the safety checks that apply to the proposals of all rules.
+    // Reasons of the Gate class, whose safety checks apply to every action that a rule proposes.
 
     /** The rule's grace period has not elapsed, so the fault may still be transient. */
     GRACE("waiting briefly in case the fault clears on its own"),
@@ -23,7 +23,10 @@ public enum Reason implements LabeledEnum {
     AGENT_INCOMPATIBLE(
             "another manager's agent sends reports that this version cannot read; install the same version of Holdfast on all hosts"),
     UNKNOWN("the reason comes from a newer version of Holdfast and is unknown to this one"),
-    /** An operator ran {@code holdfast heal now}. The gate skips its policy, rate limit and turn checks. */
+    /**
+     * An operator ran {@code holdfast heal now}. The gate then ignores the policy and the rate limit, and does not wait
+     * for its turn among the hosts.
+     */
     OPERATOR_REQUEST("an operator requested this recovery"),
 
     // Quorum recovery: there is nothing to do, or something to wait for.

@@ -31,7 +31,10 @@ public record Hold(HoldReason reason, Availability availability, Optional<Timest
         return deadline.filter(time -> !now.isBefore(time)).isPresent();
     }
 
-    /** Returns whether the node is already under this hold. A drain also satisfies a hold that asks for a pause. */
+    /**
+     * Returns whether the node is already under this hold. A hold that asks for a pause is also satisfied by a drain,
+     * and it does not matter whether Holdfast or an operator has changed the node's availability.
+     */
     boolean isInEffectOn(SwarmNode node) {
         return availability == Availability.DRAIN ? node.isDrained() : node.isCordoned() || !node.isActive();
     }

@@ -33,6 +33,9 @@ import java.util.stream.Stream;
  * <p>A node is paused or drained as soon as one hold asks for that, and activated once it has no hold left. A drain is
  * never turned back into a pause, and an availability that an operator has chosen is never changed. Every manager
  * applies this rule, but the followers give the leader's agent time to act first.
+ *
+ * <p>A node is <em>cordoned</em> while Holdfast, as opposed to an operator, has paused or drained it.
+ * {@link SwarmNode#isActive} reflects only the operator's choice, so a cordoned node can also be active.
  */
 public final class HoldRule implements Rule {
 
@@ -86,7 +89,7 @@ public final class HoldRule implements Rule {
         return Optional.of(new Plan.Act(operation, reason.reason(), requiredPolicy(reason), names));
     }
 
-    /** A recovery that has begun must finish under any policy. */
+    /** Returns the policy that a hold requires. A recovery that has begun must finish under any policy. */
     private static RequiredPolicy requiredPolicy(HoldReason reason) {
         return reason == HoldReason.RECOVERING ? RequiredPolicy.ANY : RequiredPolicy.AT_LEAST_MANUAL;
     }
@@ -120,7 +123,7 @@ public final class HoldRule implements Rule {
         if (!node.isActive()) {
             return Optional.of("an operator has paused the node, so it would not start any new tasks");
         }
-        // The gate would also stop this drain, but would not tell the operator how to end the pause.
+        // The Gate's policy check would also stop this drain, but would not tell the operator how to end the pause.
         if (hold.reason() == HoldReason.OLD_TASKS_RUNNING && !world.policy().repairsAutomatically()) {
             return Optional.of("the " + world.policy().label() + " policy does not allow Holdfast to stop tasks");
         }
@@ -141,7 +144,12 @@ public final class HoldRule implements Rule {
                         .map(Plan::explanation));
     }
 
+    /**
+     * Returns whether the {@linkplain dev.holdfast.swarm.core.gate.Gate gate} (the safety checks that every action must
+     * pass) would hold the change back because of the policy, a rate limit or a risk to data.
+     */
     private static boolean isBlocked(Plan.Act change, World world) {
+        // The result is the change itself, an action that first adds the pins that it needs, or a refusal.
         Plan next = DataSafety.checkAction(change, world).orElse(change);
         return !change.requiredPolicy().isMetBy(world.policy())
                 || world.isRateLimited(change.operation())
@@ -213,7 +221,7 @@ public final class HoldRule implements Rule {
         return switch (action.operation()) {
             case Operation.Pause _ -> NodeFacts.yieldToLeader(Timing.POLL_NORMAL, world);
             case Operation.Drain _ -> NodeFacts.yieldToLeader(Timing.TASK_LIST_LAG, world);
-            // The leader's agent may know of a hold that this host does not see.
+            // An activation waits longest, because the leader's agent may know of a hold that this host does not see.
             default ->
                 mayMissRestartHold(action.subject(), world) ? Timing.STEP : NodeFacts.yieldToLeader(Timing.STEP, world);
         };

@@ -18,11 +18,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Pauses a node with {@link Writers} that Swarm has marked {@code Down}, or may be about to.
+ * Pauses a node that Swarm has marked {@code Down}, or may be about to, if the node runs <em>writers</em>: services
+ * that use data on its local disk (see {@link Writers}).
  *
  * <p>Once a node is {@code Down}, Swarm no longer waits for its tasks to end ({@code Supervisor.Restart} in SwarmKit).
  * When the node returns, their replacements would start beside them, on the same volumes. A node can return in the same
  * second in which it is marked {@code Down}, so the pause starts earlier whenever there is a warning sign.
+ *
+ * <p>A node is <em>cordoned</em> while Holdfast, as opposed to an operator, has paused or drained it. An agent is
+ * <em>silent</em> if its reports have stopped arriving.
  */
 final class NodeDownHold {
 
@@ -30,6 +34,10 @@ final class NodeDownHold {
 
     private NodeDownHold() {}
 
+    /**
+     * Returns the pause, if the node needs it. The pause of a node that is not ready has no deadline. That of a ready
+     * node ends when the node is no longer at risk of being marked {@code Down}.
+     */
     static Optional<Hold> find(SwarmNode node, World world) {
         if (!node.isReady()) {
             return Optional.of(PAUSE).filter(_ -> node.isCordoned() || isAbsentWithWriters(node, world));
@@ -37,6 +45,10 @@ final class NodeDownHold {
         return (node.isCordoned() ? findEndOfDownRisk(node, world) : findWarningSign(node, world)).map(PAUSE::until);
     }
 
+    /**
+     * Returns whether a node that is not ready has to be paused. If it is not {@code Down} yet, there must be evidence
+     * that it is really gone, and one of its writers must be pinned.
+     */
     private static boolean isAbsentWithWriters(SwarmNode node, World world) {
         if (node.state() == NodeState.DOWN) {
             return Writers.of(world).existOn(node);

@@ -21,7 +21,7 @@ final class NodeFacts {
 
     private NodeFacts() {}
 
-    /** Returns since when the node has had its current state and availability. Most deadlines count from this time. */
+    /** Returns when the node's state or availability last changed. Most deadlines count from this time. */
     static Timestamp unchangedSince(SwarmNode node, World world) {
         return world.transientState().nodeTimers().unchangedSince(node);
     }

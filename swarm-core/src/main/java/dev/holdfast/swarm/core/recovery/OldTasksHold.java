@@ -22,6 +22,9 @@ import java.util.stream.Stream;
  * Keeps new tasks off a node on which an old task may still be running, in the cases where Swarm itself would not wait
  * for the old task to stop. Otherwise both tasks would use the same volumes at once. In addition, the old task's
  * shutdown can tear down the overlay network that the new task is using.
+ *
+ * <p>A <em>writer</em> is a service that uses data on its node's local disk (see {@link Writers}). A node is
+ * <em>cordoned</em> while Holdfast, as opposed to an operator, has paused or drained it.
  */
 final class OldTasksHold {
 
@@ -30,6 +33,11 @@ final class OldTasksHold {
 
     private OldTasksHold() {}
 
+    /**
+     * Returns the hold that the node's old tasks call for. A node that is not cordoned is paused only for an evicted
+     * writer. A cordoned node stays paused until its old tasks have stopped, and is drained if it is absent and already
+     * has a replacement task assigned to it.
+     */
     static Optional<Hold> find(SwarmNode node, World world) {
         Workload workload = world.workload().orElse(null);
         if (workload == null) {
@@ -138,6 +146,7 @@ final class OldTasksHold {
      */
     private static boolean mayHaveUnknownTasks(SwarmNode node, Workload workload, World world) {
         boolean hasReported = world.runningServicesOn(node).isPresent();
+        // If the leader lists no task at all on the node, it may have forgotten them during a long absence.
         if (!node.isDrained()) {
             return !hasReported && workload.tasks().stream().noneMatch(task -> task.isOn(node.id()));
         }

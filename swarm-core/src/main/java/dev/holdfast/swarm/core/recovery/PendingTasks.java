@@ -56,6 +56,7 @@ public final class PendingTasks {
                         && task.nodeId().isEmpty());
     }
 
+    /** Returns whether a new task of the service could start on the node, and the service runs no task there yet. */
     private static boolean fits(SwarmService service, SwarmNode node, World world) {
         Placements placements = Placements.of(world.workload().orElseThrow(), List.of(node));
         return placements.services().stream()

@@ -39,8 +39,8 @@ import java.util.Set;
 public final class PinRule implements Rule {
     @Override
     public Plan decide(World world) {
-        return findForce(world)
-                .flatMap(force -> DataSafety.planPins(findDuePins(force, world)))
+        return findRecoveryThatMayNeedPins(world)
+                .flatMap(recovery -> DataSafety.planPins(findDuePins(recovery, world)))
                 .orElseGet(() -> planPinsForLeavingNode(world));
     }
 
@@ -55,14 +55,14 @@ public final class PinRule implements Rule {
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        Recovery force = findForce(world).orElse(null);
+        Recovery recovery = findRecoveryThatMayNeedPins(world).orElse(null);
         // A rule's queries are repeated before its action runs, which would delay the urgent pins.
         if (!world.hasLeader()
-                || (force != null && !findUrgentPins(force, world).isEmpty())) {
+                || (recovery != null && !findUrgentPins(recovery, world).isEmpty())) {
             return List.of();
         }
-        boolean urgent = force != null
-                && force.isYoungerThan(Timing.RESCHEDULE)
+        boolean urgent = recovery != null
+                && recovery.isYoungerThan(Timing.RESCHEDULE)
                 && world.workload().isEmpty();
         return List.of(new PollRequest(new Query.ListServices(), urgent ? Timing.POLL_URGENT : Timing.POLL_SLOW));
     }
@@ -71,7 +71,7 @@ public final class PinRule implements Rule {
      * Returns this host's last forced recovery if it may still need pins. An interrupted one counts too, because it may
      * have stopped tasks.
      */
-    private static Optional<Recovery> findForce(World world) {
+    private static Optional<Recovery> findRecoveryThatMayNeedPins(World world) {
         return Recovery.afterLastForce(world)
                 .filter(last -> world.docker().isSoleManager()
                         || (world.hasLeader() && !last.forceEntry().failed() && last.isYoungerThan(Outcomes.MAX_AGE)));
@@ -88,8 +88,8 @@ public final class PinRule implements Rule {
     }
 
     /**
-     * Returns the pins to add now. In step 2, each service is pinned to its current host, unless it should move back to
-     * the host that has its data.
+     * Returns the pins to add now: those of step 1 if they are due, and otherwise those of step 2. In step 2, each
+     * service is pinned to its current host, unless it should move back to the host that has its data.
      */
     private static List<ServicePin> findDuePins(Recovery last, World world) {
         List<ServicePin> pins = new ArrayList<>(findUrgentPins(last, world));
@@ -100,15 +100,16 @@ public final class PinRule implements Rule {
         Map<String, ServicePin> plannedPins = new HashMap<>();
         last.outstandingPins().forEach(pin -> plannedPins.put(pin.serviceId(), pin));
         Set<String> pinnedBefore = Recovery.pinnedServices(world);
+        // "current" pins a service to where it runs now, and "planned" to where it ran before the forced recovery.
         for (ServicePin current : DataSafety.pinsForForce(world)) {
             TaskMap.Service service = taskMap.findService(current.service()).orElseThrow();
             ServicePin planned = plannedPins.get(current.serviceId());
             // A service without a planned pin may need one too: a deployment or a rollback may have removed its pin, or
             // the agent may not have known the service when it forced the new cluster.
-            boolean lacksPin = pinnedBefore.contains(current.serviceId()) || last.isYoungerThan(Timing.RESCHEDULE);
+            boolean mayLackPin = pinnedBefore.contains(current.serviceId()) || last.isYoungerThan(Timing.RESCHEDULE);
             if (planned != null) {
                 pins.add(!planned.equals(current) && shouldMoveBack(service, planned.host(), last) ? planned : current);
-            } else if (lacksPin
+            } else if (mayLackPin
                     && !taskMap.isRunning(service)
                     && !service.spec().isPinReleased()) {
                 pins.add(current);

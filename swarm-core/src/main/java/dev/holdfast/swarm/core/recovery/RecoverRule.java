@@ -53,6 +53,7 @@ public final class RecoverRule implements Rule {
         };
     }
 
+    /** Returns the restart, after a limited wait for the tasks of this drained node to stop and to be replaced. */
     private static Plan planRestart(Recovery recovery, World world) {
         Timestamp stopDeadline = recovery.lastProgress().plus(Timing.TASK_STOP);
         boolean tasksAreStopping = recovery.isDrained() && (!world.containers().isEmpty() || wouldLosePorts(world));

@@ -39,8 +39,9 @@ import java.util.stream.Stream;
  * manager failed ({@code nodeRunner.handleNodeExit} in Moby). If Holdfast cannot restart Docker, it leaves the restart
  * to the operator, and only drains the lost nodes.
  *
- * <p>The phase is not stored. It is derived from the journal and from Docker's state, so the sequence resumes after a
- * crash of the agent. {@link Outcomes} determines whether an interrupted step took effect.
+ * <p>The phase is not stored. It is derived from Docker's state and from the <em>journal</em>, the agent's log of its
+ * own actions on disk ({@link ActionHistory}), so the sequence resumes after a crash of the agent. {@link Outcomes}
+ * determines whether an interrupted step took effect.
  *
  * <p>This is the only class in the package that reads the journal. Its static methods also answer questions about steps
  * that any host can take, such as restarting Docker.
@@ -105,6 +106,10 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                 .map(entry -> new Recovery(world, entry, (Operation.Force) entry.operation(), history.after(entry)));
     }
 
+    /**
+     * Returns whether steps may still follow: the forced recovery is recent, and this node has not tried to leave the
+     * Swarm since.
+     */
     private boolean isOpen() {
         return isYoungerThan(Outcomes.MAX_AGE) && !hasTried(Action.LEAVE);
     }
@@ -126,8 +131,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     /**
-     * Returns whether this host should keep its VIPs although Docker is unhealthy: the outage is caused by its own
-     * forced recovery or recovery, and no other agent has a leader.
+     * Returns whether this host should keep its VIPs although Docker is unhealthy. That is the case if its own forced
+     * recovery, or a repair that follows it, is causing the outage, and no other agent sees a leader.
      */
     public static boolean shouldKeepVip(World world) {
 
@@ -169,7 +174,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /**
      * Returns whether this host is about to restart Docker. The result is false if other managers have returned and
-     * need this node's vote for their quorum, because the gate then refuses the restart.
+     * need this node's vote for their quorum, because the quorum check of the
+     * {@linkplain dev.holdfast.swarm.core.gate.Gate gate} then refuses the restart.
      */
     boolean willRestartSoon() {
         boolean wouldCostQuorum = world.managers().size() > 1
@@ -193,6 +199,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         if (world.isOwnNode(node.id())) {
             return isRestartNeededAndPossible() && world.docker().isSoleManager();
         }
+        // Lost nodes are drained only soon after the forced recovery, unless no drain has succeeded yet.
         return isAway(node)
                 && (isYoungerThan(Timing.AFTERMATH) || done(Action.DRAIN).isEmpty());
     }
@@ -222,6 +229,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return done(action).stream().anyMatch(step -> step.operation().nodeIds().contains(node.id()));
     }
 
+    /** Returns the steps of the given kind that have succeeded since the forced recovery. */
     private List<ActionHistory.Entry> done(Action action) {
         return steps.executed(action).stream()
                 .filter(ActionHistory.Entry::succeeded)
@@ -241,12 +249,17 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return world.hasLeader() && !attempts.getLast().succeeded() && failures < MAX_ATTEMPTS;
     }
 
+    /**
+     * Returns whether the restart command has just run, or may have run, but the old daemon is still there. That can
+     * only be determined if the run ID of the old daemon is known.
+     */
     private boolean isRestartUnderWay() {
         boolean commandJustRan = done(Action.RESTART_DOCKER).stream()
                 .anyMatch(restart -> restart.endedAt().isYoungerThan(Outcomes.DAEMON_STOP_TIMEOUT, world.now()));
         return (commandJustRan || isRestartUnknown()) && force.daemonRunId().isPresent() && !hasDaemonRestarted();
     }
 
+    /** Returns whether the agent was interrupted while it restarted Docker, so that the result is unknown. */
     private boolean isRestartUnknown() {
         return hasTried(Action.RESTART_DOCKER) && Outcomes.isUnknown(Action.RESTART_DOCKER, world);
     }
@@ -300,7 +313,10 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return pins;
     }
 
-    /** Returns the ids of the services that this host, or its watchdog, has pinned and not unpinned since. */
+    /**
+     * Returns the ids of the services that this host has pinned and not unpinned since. That includes the pins that
+     * were planned for a forced recovery, because a separate watchdog process may have added them.
+     */
     static Set<String> pinnedServices(World world) {
         Set<String> ids = new HashSet<>();
         for (ActionHistory.Entry entry : world.history().entries()) {
@@ -376,8 +392,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     /**
-     * Returns whether another restart is allowed: within the given time, no restart can have succeeded, and fewer than
-     * {@link #MAX_ATTEMPTS} have failed.
+     * Returns whether another restart of Docker is allowed. That requires that all restarts within the given time are
+     * known not to have worked, and that fewer than {@link #MAX_ATTEMPTS} of them have failed.
      */
     static boolean mayRestart(Duration age, World world) {
         return restartsWithin(age, world).noneMatch(ActionHistory.Entry::mayHaveSucceeded)

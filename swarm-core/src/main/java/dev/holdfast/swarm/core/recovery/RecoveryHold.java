@@ -12,7 +12,8 @@ import java.util.Optional;
  * <ul>
  *   <li>This node is drained, so that no task starts only to be stopped again by the restart.
  *   <li>The lost nodes are drained, so that the restarted leader replaces their tasks at once instead of after 30 s.
- *   <li>The surviving nodes with {@link Writers} are paused, because nobody could pause them during the restart.
+ *   <li>The surviving nodes that run services with local data ({@link Writers}) are paused. Swarm may mark them
+ *       {@code Down} during the restart, and no manager could pause them then.
  * </ul>
  */
 final class RecoveryHold {
@@ -37,8 +38,8 @@ final class RecoveryHold {
     }
 
     /**
-     * Keeps this node and the surviving nodes cordoned until Docker has restarted. A lost node needs no such hold, and
-     * is activated as soon as it has returned and its other holds have ended.
+     * Keeps this node drained and the surviving nodes paused until Docker has restarted. A lost node needs no such
+     * hold, and is activated as soon as it has returned and its other holds have ended.
      */
     private static Optional<Hold> findUntilRestart(SwarmNode node, Recovery recovery, World world) {
         if (world.isOwnNode(node.id())) {

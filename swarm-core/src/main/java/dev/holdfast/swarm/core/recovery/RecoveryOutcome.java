@@ -65,6 +65,7 @@ public sealed interface RecoveryOutcome {
                 .map(force -> new Failed(force.message()));
     }
 
+    /** Returns what keeps the recovery from finishing: a restart that is left to the operator, or a failing step. */
     private static Optional<String> findObstacle(Recovery recovery, World world) {
         Recovery.Phase phase = recovery.phase();
         if (phase == Recovery.Phase.ACTIVATE || phase == Recovery.Phase.DONE) {
@@ -77,6 +78,7 @@ public sealed interface RecoveryOutcome {
         return phase == Recovery.Phase.DONE ? Optional.empty() : findFailingStep(recovery, world);
     }
 
+    /** Describes the latest failure, if the steps have been failing without a break for the {@link #RETRY_TIME}. */
     private static Optional<String> findFailingStep(Recovery recovery, World world) {
         List<ActionHistory.Entry> failures = recovery.steps().entries().reversed().stream()
                 .filter(step -> step.wasExecuted() && Recovery.STEP_ACTIONS.contains(step.action()))
@@ -89,6 +91,7 @@ public sealed interface RecoveryOutcome {
         return Optional.of("the " + latest.action().label() + " step failed: " + latest.message());
     }
 
+    /** Returns whether nothing has happened for the {@link #STALL_TIME}, although the recovery is unfinished. */
     private static boolean isStalled(Recovery recovery, World world) {
         // A new state of Docker, for example after an operator has restarted it, counts as progress too.
         boolean isQuiet = recovery.lastProgress().hasReachedAge(STALL_TIME, world.now())
@@ -99,7 +102,7 @@ public sealed interface RecoveryOutcome {
         }
         boolean hasActivated = recovery.hasTried(Action.ACTIVATE);
         if (!world.hasLeader()) {
-            // A leader that outlasted the latest step means that the current outage is a new one.
+            // If there was still a leader long after the latest step, the current outage is a new one.
             return !hasActivated
                     && world.docker()
                             .leaderSeenAt()

@@ -38,12 +38,13 @@ import java.util.stream.Stream;
  *   <li>The recovering manager is missing from this node's gossip, or this worker has {@linkplain
  *       Gossip#hasDroppedItself dropped itself} from the gossip. The node first {@linkplain #needsDrain asks for a
  *       drain}.
- *   <li>The node is still cordoned after an absence, runs no task, and is missing from the leader's gossip.
+ *   <li>Holdfast still keeps the node paused or drained after an absence, and the node runs no task and is missing
+ *       from the leader's gossip.
  *   <li>This manager has dropped itself from the gossip. It needs no drain, because it can pin its own services.
  * </ul>
  *
- * <p>In the first two cases, a manager must have cleared the node for the restart. {@link RestartHold} implements the
- * manager's side.
+ * <p>In the first two cases, a manager must have <em>cleared</em> the node, that is, confirmed in its report that the
+ * node's tasks have stopped and Docker may be restarted. {@link RestartHold} implements the manager's side.
  */
 public final class RejoinGossipRule implements Rule {
 
@@ -52,7 +53,8 @@ public final class RejoinGossipRule implements Rule {
         if (!isRestartDue(world)) {
             return Plan.nothingToDo();
         }
-        // In the other cases, the manager that drained this node has already made the same check.
+        // A manager that has dropped itself must check that the restart endangers no data. In the other cases, the
+        // manager that drained this node has already made that check.
         return world.nodeId()
                 .filter(_ -> isDroppedManager(world))
                 .flatMap(nodeId -> DataSafety.checkLeave(world, nodeId))
@@ -132,6 +134,10 @@ public final class RejoinGossipRule implements Rule {
         return world.docker().is(SwarmState.WORKER) && world.transientState().droppedFromGossip();
     }
 
+    /**
+     * Returns whether this node is a manager that has dropped itself from the gossip, a service depends on the gossip,
+     * and another restart is allowed.
+     */
     private static boolean isDroppedManager(World world) {
         return world.workload().filter(Workload::usesOverlay).isPresent()
                 && world.successfulResult(new Query.InspectOverlay())
@@ -163,6 +169,10 @@ public final class RejoinGossipRule implements Rule {
                 .filter(report -> runsOnKnownManager(report, world));
     }
 
+    /**
+     * Returns the reports of the other managers that see a leader. The stream is empty unless this node is a worker or
+     * has a leader itself.
+     */
     private static Stream<AgentReport> managerAgents(World world) {
         if (!world.hasLeader() && !world.docker().is(SwarmState.WORKER)) {
             return Stream.empty();

@@ -15,8 +15,9 @@ import java.util.Optional;
  * AgentReport.Healing reports}:
  *
  * <ol>
- *   <li>The node's agent sets {@code needsRestart}, and the node is drained. A cordoned node without tasks skips this
- *       step, and simply stays cordoned if it is missing from the gossip, because a task on it would be unreachable.
+ *   <li>The node's agent sets {@code needsRestart}, and the node is drained. A node without tasks that Holdfast has
+ *       already paused or drained (a <em>cordoned</em> node) skips this step. It simply stays cordoned while it is
+ *       missing from the gossip, because a task on it would be unreachable.
  *   <li>Once the node's old tasks have ended, the manager lists the node in {@code clearedForRestart}.
  *   <li>The agent restarts Docker, and the hold ends when the node is back in the gossip.
  * </ol>
@@ -80,6 +81,7 @@ final class RestartHold {
                 .isPresent();
     }
 
+    /** Returns whether this manager should grant the node's request for a drain now. */
     private static boolean acceptsRequest(SwarmNode node, World world) {
         // Each manager counts only its own drains, so the limit on attempts works only if the followers leave these
         // drains to the leader.

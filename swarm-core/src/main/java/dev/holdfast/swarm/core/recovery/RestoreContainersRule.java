@@ -34,6 +34,8 @@ public final class RestoreContainersRule implements Rule {
         List<Plan.Act> actions = new ArrayList<>();
         for (StandaloneContainer current :
                 world.successfulResult(new Query.ListStandaloneContainers()).orElse(List.of())) {
+            // "previous" is null unless this agent has recently restarted Docker and has yet to restore the container.
+            // Without it, only a start that has failed for lack of a leader is repeated.
             StandaloneContainer previous = before.get(current.id());
             if (previous == null
                     && current.awaitsNetwork()

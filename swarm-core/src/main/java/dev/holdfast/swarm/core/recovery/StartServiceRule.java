@@ -25,8 +25,8 @@ import java.util.Map;
  * Starts services again whose tasks Holdfast stopped during a recovery, if their restart policy keeps Swarm from
  * replacing those tasks. {@link StoppedTasks} finds them.
  *
- * <p>The rule also restarts a service whose DNS name no longer resolves to any of its tasks, which has been observed
- * after a restart of Docker.
+ * <p>The rule also restarts a service whose DNS name no longer resolves to any of its tasks (an <em>unbound</em>
+ * service), which has been observed after a restart of Docker.
  */
 public final class StartServiceRule implements Rule {
 

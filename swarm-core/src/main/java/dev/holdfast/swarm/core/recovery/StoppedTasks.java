@@ -45,9 +45,10 @@ public final class StoppedTasks {
             List<SwarmTask> slot = slotOf.apply(task);
             // Timestamps come from the clocks of different hosts, so an earlier task that Swarm has shut down may look
             // newer than the task that this agent stopped. Such tasks are left out of the comparison.
-            boolean exitedOnOurStop = task.state() == TaskState.COMPLETE && entriesByTaskId.containsKey(task.id());
+            boolean completedWhenAgentStoppedIt =
+                    task.state() == TaskState.COMPLETE && entriesByTaskId.containsKey(task.id());
             List<SwarmTask> otherTasks = slot.stream()
-                    .filter(other -> !exitedOnOurStop || !wasDrained(other))
+                    .filter(other -> !completedWhenAgentStoppedIt || !wasDrained(other))
                     .toList();
             if (hasEnded(task) && isLastInSlot(task, otherTasks) && !awaitsNextRun(slot, entriesByTaskId.keySet())) {
                 findStoppingAction(task, slot, entriesByTaskId, force).ifPresent(entry -> unreplaced.put(task, entry));
@@ -70,6 +71,10 @@ public final class StoppedTasks {
                         .isEmpty();
     }
 
+    /**
+     * Returns the journal entry of the action that caused the task to end, if there is one. A task that ended more than
+     * {@link Timing#SIDE_EFFECTS} after the start of an action is not attributed to it.
+     */
     private static Optional<ActionHistory.Entry> findStoppingAction(
             SwarmTask task,
             List<SwarmTask> slot,
@@ -107,6 +112,7 @@ public final class StoppedTasks {
         return service.wantsTasks() && !service.oneShot() && !hasFinishedTask && !hasWaitingTask;
     }
 
+    /** Returns whether Swarm no longer wants the task, and the task has completed, failed or been shut down. */
     private static boolean hasEnded(SwarmTask task) {
         return task.desiredState() == TaskState.SHUTDOWN
                 && (task.state() == TaskState.COMPLETE || task.hasFailedSince(Instant.EPOCH) || wasDrained(task));

@@ -37,7 +37,10 @@ final class Timing {
      */
     static final Duration TASK_STOP = Duration.ofSeconds(30);
 
-    /** How long to wait for the old tasks of {@link Writers} to stop, before new tasks may start on their node. */
+    /**
+     * How long to wait for the old tasks of services with local data ({@link Writers}) to stop, before new tasks may
+     * start on their node.
+     */
     static final Duration WRITER_STOP = Duration.ofMinutes(5);
 
     /** Time for a change to show in the leader's task list. */
@@ -47,8 +50,8 @@ final class Timing {
     static final Duration PENDING_ACTION = Duration.ofMinutes(10);
 
     /**
-     * Time for a worker to find the recovering manager's gossip by itself. Docker retries once a minute
-     * ({@code rejoinClusterInterval} in Moby).
+     * Time for a worker to rejoin the gossip of the manager that has forced a new cluster, without a restart. Docker
+     * retries once a minute ({@code rejoinClusterInterval} in Moby).
      */
     static final Duration WORKER_GOSSIP = Duration.ofSeconds(65);
 
@@ -56,8 +59,8 @@ final class Timing {
     static final Duration MANAGER_GOSSIP = Duration.ofSeconds(90);
 
     /**
-     * Like {@link #WORKER_GOSSIP}, but for a cordoned node without tasks. It is short because services are waiting for
-     * the node, and a restart would not stop any task.
+     * Like {@link #WORKER_GOSSIP}, but for a paused or drained node without tasks. It is short because services are
+     * waiting for the node, and a restart would not stop any task.
      */
     static final Duration IDLE_NODE_GOSSIP = Duration.ofSeconds(10);
     /** Time for Docker to open its gossip port after its node has become ready. */

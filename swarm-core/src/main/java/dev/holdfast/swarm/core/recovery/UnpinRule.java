@@ -81,6 +81,7 @@ public final class UnpinRule implements Rule {
                 && world.transientState().nodeTimers().healthSince(node).isYoungerThan(Timing.WRITER_STOP, world.now());
     }
 
+    /** Returns whether the node is not expected to leave and rejoin the Swarm, which would stop its tasks. */
     private static boolean willStayInSwarm(SwarmNode node, World world) {
         if (Readmission.rejoiningNodeIds(world).contains(node.id())) {
             return false;

@@ -15,6 +15,9 @@ import java.util.stream.Stream;
 /**
  * Identifies the <em>writers</em>: the services whose containers use data on the local disk of their node. Two
  * containers of a writer on one node can corrupt that data.
+ *
+ * <p>The answers combine two sources: the leader's current list of services and tasks ({@link Workload}), and the saved
+ * record of where the services last ran ({@link TaskMap}).
  */
 public final class Writers {
 

@@ -57,6 +57,7 @@ public final class NetworkCheck {
      * links, and so is reported only once.
      */
     static List<CheckResult> checkPackets(World world, SwarmSnapshot snapshot) {
+        // If the operator has set a network's MTU, its packets may be small enough to get through anyway.
         boolean largePacketsMatter = world.successfulResult(new Query.ListOverlayNetworks())
                 .filter(networks -> networks.stream().noneMatch(OverlayNetwork::hasOwnMtu))
                 .isPresent();
@@ -66,9 +67,11 @@ public final class NetworkCheck {
         List<CheckResult> checks = new ArrayList<>();
         for (SwarmNode node : snapshot.nodes()) {
             String host = Measurements.agentOn(node.id(), world).orElse("");
-            Map<String, OverlayOutcome> own = links.getOrDefault(host, Map.of());
-            own.forEach((peer, outcome) -> {
-                int excess = Collections.frequency(own.values(), outcome)
+            Map<String, OverlayOutcome> hostLinks = links.getOrDefault(host, Map.of());
+            hostLinks.forEach((peer, outcome) -> {
+                // Report the link under the host that has more links with this outcome. On a tie, use the host whose
+                // name sorts first.
+                int excess = Collections.frequency(hostLinks.values(), outcome)
                         - Collections.frequency(
                                 links.getOrDefault(peer, Map.of()).values(), outcome);
                 if (excess < 0 || (excess == 0 && host.compareTo(peer) > 0)) {
@@ -111,6 +114,7 @@ public final class NetworkCheck {
         return List.copyOf(checks);
     }
 
+    /** Returns a fault if this node is a worker whose Docker daemon has removed itself from the gossip. */
     static Optional<CheckResult> checkWorkersGossip(World world, SwarmSnapshot snapshot) {
         return RejoinGossipRule.isDroppedWorker(world)
                 ? Optional.of(ownOverlayFault(snapshot, NO_GOSSIP))
@@ -213,7 +217,8 @@ public final class NetworkCheck {
         }
         List<CheckResult> checks = new ArrayList<>();
         absentDespiteOpenPort.forEach(node -> checks.add(isolatedWorker(node)));
-        // Each unidentified peer accounts for one of the workers whose gossip address is unknown.
+        // A worker may gossip from an address that the leader does not list. If there are more such workers than peers
+        // with an unidentified address, one of the workers must be missing, but there is no way to tell which.
         if (otherNodes.getOrDefault(Gossip.Membership.UNKNOWN, List.of()).size()
                 > gossip.unidentifiedPeers().size()) {
             checks.add(CheckResult.notChecked(

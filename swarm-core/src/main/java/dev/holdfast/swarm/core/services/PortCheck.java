@@ -32,6 +32,9 @@ import java.util.stream.Stream;
  * One published port of a service, on one node that should serve it. {@link #checkAll} evaluates all such ports, based
  * on the {@link Measurements}.
  *
+ * <p>The <em>ingress</em> routing mesh serves a port on every node, whereas a host-mode port is open only on the nodes
+ * that run a task. A {@link PortFailures} is one series of failed probes of a port.
+ *
  * @param service the name of the service
  * @param endpoint where the port is probed. A port that influences the placement of the VIP is probed in the VIP's
  *     network. Any other port is probed in the Swarm's network, because a firewall may intentionally block it for
@@ -106,6 +109,7 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
                 .collect(Collectors.toSet());
         // UDP ports cannot be probed, so a service that has one may be working.
         boolean mayServe = !inUse.isEmpty() || checks.stream().anyMatch(check -> !check.isTcp());
+        // A port that used to work and now fails on every node is broken, not unused.
         Map<PublishedPort, Boolean> diedEverywhere = checks.stream()
                 .collect(Collectors.toMap(PortCheck::port, check -> check.hasDied(world), Boolean::logicalAnd));
         boolean mayAnswerSoon =
@@ -125,6 +129,7 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
                                         ? " refuses TCP connections, and UDP is not tested"
                                         : " refuses connections, while another port answers"));
             }
+            // Postpone the verdict while another port may still come up, which would make this one merely unused.
             return unused && mayAnswerSoon ? check.unsteady() : check.evaluate(world);
         });
     }
@@ -141,18 +146,18 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
     private boolean hasDied(World world) {
         return world.measurements()
                 .failuresOf(endpoint)
-                .filter(run -> run.wasOpen() && !beganWithStart(run))
+                .filter(failures -> failures.wasOpen() && !beganWithTaskStart(failures))
                 .isPresent();
     }
 
-    private boolean beganWithStart(PortFailures run) {
-        return run.first().wall().isBefore(newestStart.plus(START_MARGIN));
+    private boolean beganWithTaskStart(PortFailures failures) {
+        return failures.first().wall().isBefore(newestStart.plus(START_MARGIN));
     }
 
     private boolean keepsRefusing(World world) {
         return world.measurements()
                 .failuresOf(endpoint)
-                .filter(run -> run.isDown() && run.outcome() == PortOutcome.REFUSED)
+                .filter(failures -> failures.isDown() && failures.outcome() == PortOutcome.REFUSED)
                 .isPresent();
     }
 
@@ -203,17 +208,18 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
         }
         // A program that is still starting refuses connections. If they time out instead, the packets are being
         // dropped, which the startup does not explain.
-        boolean vanishes = failures.isDown() && outcome == PortOutcome.SILENT;
-        Duration grace = beganWithStart(failures) && !vanishes ? START_TIMEOUT : PortFailures.DOWN_AFTER;
+        boolean packetsDropped = failures.isDown() && outcome == PortOutcome.SILENT;
+        Duration grace = beganWithTaskStart(failures) && !packetsDropped ? START_TIMEOUT : PortFailures.DOWN_AFTER;
         Timestamp nodesChanged =
                 world.transientState().stableSince().readyNodes().unchangedSince();
-        boolean started = newestStart.until(world.now().wall()).abs().compareTo(grace) >= 0
+        boolean startupIsOver = newestStart.until(world.now().wall()).abs().compareTo(grace) >= 0
                 || (port.ingress() && failures.first().hasReachedAge(MAX_START_FAILURES, world.now()));
-        boolean settled = started && nodesChanged.hasReachedAge(PortFailures.DOWN_AFTER, world.now());
+        // Failures are expected while a task starts, and until Swarm has reacted to a node that came or went.
+        boolean settled = startupIsOver && nodesChanged.hasReachedAge(PortFailures.DOWN_AFTER, world.now());
         if (!settled || !(failures.isDown() || failures.isLossy())) {
             return unsteady();
         }
-        if (vanishes) {
+        if (packetsDropped) {
             return result(Kind.FORWARDING, State.FAILED, "does not answer");
         }
         return result(Kind.PORT, State.FAILED, failures.isDown() ? "refuses connections" : "fails many connections");

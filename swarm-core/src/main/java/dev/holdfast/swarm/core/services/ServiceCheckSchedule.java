@@ -74,6 +74,10 @@ public final class ServiceCheckSchedule {
         return List.copyOf(requests);
     }
 
+    /**
+     * Returns the interval for the published ports. It is short after a change of the nodes or services, and while a
+     * port has begun to fail but does not count as down yet.
+     */
     private static Duration portInterval(World world) {
         StableSince stable = world.transientState().stableSince();
         boolean changed = Timestamp.later(

@@ -145,6 +145,8 @@ public record ServiceHealth(
                 .filter(check -> check.state() != State.NOT_KNOWN_YET
                         || check.service().filter(failing::contains).isEmpty())
                 .forEach(checks::add);
+        // The check of the standalone containers also looks up service names. A name that does not resolve counts as a
+        // fault only if its service should be running (an "unbound" service).
         List<String> unbound = StartServiceRule.findUnbound(world).stream()
                 .map(SwarmService::name)
                 .toList();

@@ -135,6 +135,7 @@ public final class TaskCheck {
         long starting =
                 history.tasks().filter(task -> states.isStarting(task, service)).count();
         boolean allAreStarting = summary.missing() > 0 && starting >= summary.missing();
+        // A start is not ordinary if it follows an error, unless a restart of Docker merely removed a container.
         if (!allAreStarting || summary.failed() || !findErrors().allMatch(SwarmTask::hasLostContainer)) {
             return Optional.empty();
         }
@@ -156,7 +157,10 @@ public final class TaskCheck {
         return CheckResult.ofService(summary.portDead() ? Kind.PORT_WITHOUT_TASK : kind, service.name(), false, text);
     }
 
-    /** Returns the tasks with an error. Outside a crash loop, an error is obsolete once a later task has run. */
+    /**
+     * Returns the tasks that have an error, or that are listed as running on a lost node. Outside a crash loop, an
+     * error is obsolete once a later task has run.
+     */
     private Stream<SwarmTask> findErrors() {
         return history.tasks()
                 .filter(task -> task.isRunning()

@@ -69,7 +69,10 @@ public final class TaskHistory {
                 later -> later.timestamp().isAfter(failed.timestamp()) && HAS_RUN.contains(later.state()));
     }
 
-    /** Returns whether the tasks of some slot have failed repeatedly within the {@link #FAILURE_WINDOW}. */
+    /**
+     * Returns whether the tasks of some slot have failed repeatedly within the {@link #FAILURE_WINDOW}. Failures that a
+     * reboot may have caused count only if the service has too few running tasks ({@code lacksTasks}).
+     */
     boolean keepsFailing(Instant now, boolean lacksTasks) {
         Instant windowStart = now.minus(FAILURE_WINDOW);
         return slots().stream()
@@ -106,9 +109,12 @@ public final class TaskHistory {
      * @param lostNodes the ids of the nodes that are not ready, and that the service's constraints allow
      */
     public List<String> findLostNodes(Set<String> lostNodes) {
+        // A slot is vacant unless it has a running task on a node that is not lost.
         List<List<SwarmTask>> vacant = slots().stream()
                 .filter(slot -> slot.stream().noneMatch(task -> task.isRunning() && !task.isOnAnyOf(lostNodes)))
                 .toList();
+        // Only the vacant slots that Swarm still wants to fill need an explanation. If there is none, as for a global
+        // service whose node is down, use the slots whose task has not been reported as ended.
         boolean anyWanted = vacant.stream().flatMap(List::stream).anyMatch(SwarmTask::isWanted);
         List<Optional<String>> nodes = vacant.stream()
                 .filter(slot -> slot.stream().anyMatch(anyWanted ? SwarmTask::isWanted : SwarmTask::mayRun))
@@ -119,6 +125,7 @@ public final class TaskHistory {
                 : nodes.stream().flatMap(Optional::stream).toList();
     }
 
+    /** Returns the lost node that the slot's last task ran on, unless the slot's tasks keep failing anyway. */
     private static Optional<String> findLostNode(List<SwarmTask> slot, Set<String> lostNodes) {
         // Skip the replacement that is pending, or is starting on another node.
         return newest(slot.stream()

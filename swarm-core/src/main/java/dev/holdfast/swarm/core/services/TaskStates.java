@@ -21,6 +21,8 @@ import java.util.stream.Stream;
  * Interprets the state of a single task: whether it is really running, is starting, has completed, or is waiting for
  * its next run.
  *
+ * <p>A <em>slot</em> is one replica of a service: a task together with its predecessors and replacements.
+ *
  * @param unreadyNodes the nodes that are not ready, by id; the reported state of their tasks is stale
  * @param stoppedByHealing the tasks that Holdfast stopped and Swarm has not replaced; see {@link StoppedTasks}
  * @param slowStarts how long the tasks of a slot have been starting without ever running; see {@link SlowStarts}
@@ -101,12 +103,14 @@ record TaskStates(
 
     /** Returns whether the task is the next run of a periodic service whose last run succeeded. */
     boolean isBetweenRuns(SwarmTask next, TaskHistory history, SwarmService service) {
+        // A service that publishes a port, or whose tasks are stuck while starting, is not taken for a job.
         boolean mayBeJob = service.ports().isEmpty() && !slowStarts.containsKey(next.serviceSlotKey());
         if (next.state() == TaskState.WAITING) {
             // Each restart of Docker replaces the waiting task without running it. That can push the last run out of
             // the task history, in which case mayBeJob decides.
             return findLastRun(next, history).map(this::hasCompleted).orElse(mayBeJob);
         }
+        // The restart delay is over, and a slot that regularly completes is just starting its next task.
         boolean startsNextRun = isStarting(next, service)
                 && isYoungerThan(START_TIMEOUT, next)
                 && keepsCompleting(history.slotOf(next), Instant.EPOCH);
@@ -115,6 +119,7 @@ record TaskStates(
                 && findLastRun(next, history).filter(this::hasCompleted).isPresent();
     }
 
+    /** Returns the newest task of the slot that completed, failed by itself, or was stopped by Holdfast. */
     private Optional<SwarmTask> findLastRun(SwarmTask next, TaskHistory history) {
         return TaskHistory.newest(history.slotOf(next)
                 .filter(task -> task.state() == TaskState.COMPLETE
@@ -122,7 +127,10 @@ record TaskStates(
                         || (task.hasFailedSince(Instant.EPOCH) && !task.hasLostContainer())));
     }
 
-    /** The timestamp comes from the clock of the task's node, so it may lie in the future. */
+    /**
+     * Returns whether the task changed its state within the given time of now, in either direction. The timestamp comes
+     * from the clock of the task's node, so it may lie in the future.
+     */
     private boolean isYoungerThan(Duration age, SwarmTask task) {
         return Duration.between(task.timestamp(), now).abs().compareTo(age) < 0;
     }

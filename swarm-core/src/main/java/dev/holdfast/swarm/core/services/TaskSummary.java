@@ -8,7 +8,8 @@ import java.util.Set;
 
 /**
  * How many tasks a service has, compared with how many it should have. A task is <em>scheduled</em> while Swarm wants
- * it to run, whether or not it does.
+ * it to run, whether or not it does. A <em>slot</em> is one replica: a task together with its predecessors and
+ * replacements.
  *
  * @param betweenRuns the tasks that are waiting for their restart delay after a successful run
  * @param failed whether a job or a global service has no scheduled task, and its last task failed or was stopped

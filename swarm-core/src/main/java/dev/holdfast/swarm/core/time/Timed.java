@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * @param requestedAt when the value was requested; it reflects everything that happened before this time
  * @param receivedAt when the value arrived
- * @param unchangedSince since when every observation has returned the same value
+ * @param unchangedSince when the value last changed; every observation since then has returned the same value
  */
 public record Timed<T>(T value, Timestamp requestedAt, Timestamp receivedAt, Timestamp unchangedSince) {
 

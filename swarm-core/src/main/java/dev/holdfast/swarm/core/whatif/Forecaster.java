@@ -22,6 +22,11 @@ import java.util.Optional;
  * Predicts for {@code holdfast whatif} whether and when this host would force a new cluster after a given loss of
  * hosts. It evaluates the real rule and the real {@link Gate} on a {@link DryRun}, and advances the simulated time
  * until the plan is no longer to wait.
+ *
+ * <p>The {@link Gate} holds the safety checks that every action must pass, and a {@link DryRun} is a copy of the
+ * agent's state in which queries are simulated. The <em>hold time</em> ({@code swarm.heal.hold}) is how long the quorum
+ * must be lost before a recovery starts. A <em>delegate</em> is the manager that a MASTER asks to perform the recovery
+ * in its place.
  */
 public final class Forecaster {
     /**
