@@ -51,13 +51,13 @@ class ImageTest {
     }
 
     @Test
-    void pinWatchdogStartsAndExitsWithoutPins() throws Exception {
+    void dataWatchdogStartsAndExitsWithoutPins() throws Exception {
         Process watchdog = new ProcessBuilder(
                         IMAGE + "/runtime/bin/java",
                         "@" + IMAGE + "/lib/java.options",
                         "-cp",
                         IMAGE + "/lib/holdfast.jar",
-                        "dev.holdfast.agent.cluster.heal.PinWatchdogProcess",
+                        "dev.holdfast.agent.cluster.heal.DataWatchdogProcess",
                         "unix:///no/engine")
                 .redirectInput(new File("/dev/null"))
                 .start();

@@ -63,10 +63,10 @@ class ArchitectureTest {
     }
 
     @Test
-    void changesDockerOnlyFromExecutorAndPinWatchdog() {
+    void changesDockerOnlyFromExecutorAndDataWatchdog() {
         noClasses()
                 .that()
-                .haveNameNotMatching(".*\\.loop\\.(Executor|PinWatchdog)")
+                .haveNameNotMatching(".*\\.loop\\.(Executor|DataWatchdog)")
                 .should()
                 .accessTargetWhere(target(annotatedWith(Mutating.class)))
                 .check(CLASSES);

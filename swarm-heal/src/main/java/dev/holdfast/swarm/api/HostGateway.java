@@ -49,9 +49,9 @@ public interface HostGateway {
 
     /** Starts a {@link Watchdog} without waiting for it to become ready. */
     @Mutating
-    Watchdog startPinWatchdog() throws IOException;
+    Watchdog startDataWatchdog() throws IOException;
 
-    /** A separate process that pins services if the agent dies while it forces a new cluster. */
+    /** A separate process that pins services and pauses absent nodes if the agent dies while it forces a new cluster. */
     interface Watchdog extends AutoCloseable {
         /** Waits until the process is ready. Throws if it fails to start or takes over a minute. */
         default void awaitReady() throws IOException {}

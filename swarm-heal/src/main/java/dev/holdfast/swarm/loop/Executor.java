@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Executes the operations that the rules propose and the {@link Gate}, the safety checks common to all
- * rules, has admitted. Apart from the {@link PinWatchdog}, this is the only code that changes Docker. The
+ * rules, has admitted. Apart from the {@link DataWatchdog}, this is the only code that changes Docker. The
  * executor has no state of its own. The {@link Reconciler} calls it on a background thread, for one operation at
  * a time. An interrupt means that the agent is stopping.
  *
@@ -43,10 +43,10 @@ import org.slf4j.LoggerFactory;
  * the rule and the gate decide again on the fresh results (the <em>final check</em>); the operation is sent; and
  * its result is journaled.
  *
- * <p>After a forced recovery, stateful services must be pinned within seconds. In case the agent crashes in between, a
- * watchdog process applies the pins too. It is {@linkplain #startWatchdogIfNeeded started} first, so that its JVM warms
- * up while the queries run, and {@linkplain #armWatchdog armed} after the final check. Closing a watchdog that was
- * never armed stops it.
+ * <p>After a forced recovery, stateful services must be pinned and absent nodes paused within seconds. In case the
+ * agent fails in between, a watchdog process does both too. It is {@linkplain #startWatchdogIfNeeded started} first, so
+ * that its JVM warms up while the queries run, and {@linkplain #armWatchdog armed} after the final check. Closing a
+ * watchdog that was never armed stops it.
  */
 final class Executor {
 
@@ -116,7 +116,10 @@ final class Executor {
             }
             refreshQueries(rule, admitted);
             try {
-                watchdog.awaitReady();
+                // Only the pins are so urgent that the forced recovery must wait for the watchdog.
+                if (!requiredPins(admitted).isEmpty()) {
+                    watchdog.awaitReady();
+                }
             } catch (IOException e) {
                 return mayRunWithoutWatchdog(admitted) ? finalCheck(rule, journaled) : watchdogUnavailable(e);
             }
@@ -153,13 +156,19 @@ final class Executor {
         }
     }
 
-    /** Starts a watchdog if the action needs pins. Throws if that fails and the action must not run without one. */
+    /**
+     * Starts a watchdog if the action is a forced recovery that endangers data. Throws if that fails and the action must
+     * not run without one.
+     */
     private HostGateway.Watchdog startWatchdogIfNeeded(Plan.Act admitted) throws IOException {
-        if (requiredPins(admitted).isEmpty()) {
+        boolean mayNeedPauses = admitted.action() == Action.FORCE
+                && world.get().persistentState().taskMap().services().stream()
+                        .anyMatch(service -> service.spec().localData());
+        if (requiredPins(admitted).isEmpty() && !mayNeedPauses) {
             return NO_WATCHDOG;
         }
         try {
-            return environment.host().startPinWatchdog();
+            return environment.host().startDataWatchdog();
         } catch (IOException | RuntimeException e) {
             if (mayRunWithoutWatchdog(admitted)) {
                 return NO_WATCHDOG;
@@ -171,11 +180,12 @@ final class Executor {
     /** Hands the final plan's pins, if any, to the watchdog. Returns that plan, or the reason to cancel it. */
     private static Plan armWatchdog(HostGateway.Watchdog watchdog, Plan.Act admitted, Plan finalPlan) {
         List<Operation.ServicePin> pins = requiredPins(finalPlan);
-        if (pins.isEmpty() || isAgentStopping()) {
+        if (!(finalPlan instanceof Plan.Act) || isAgentStopping()) {
             return finalPlan;
         }
-        if (requiredPins(admitted).isEmpty()) {
-            // The need for pins arose during the final check, so no watchdog is running. The next attempt starts one.
+        if (requiredPins(admitted).isEmpty() && !pins.isEmpty()) {
+            // The need for pins arose during the final check, so no watchdog is ready. The next attempt will wait for
+            // one.
             return new Plan.Refuse(Reason.STALE_EVIDENCE, "a service now needs to be pinned first");
         }
         try {
@@ -191,7 +201,7 @@ final class Executor {
      * {@code holdfast heal now}.
      */
     private static boolean mayRunWithoutWatchdog(Plan.Act act) {
-        return act.reason() == Reason.OPERATOR_REQUEST;
+        return requiredPins(act).isEmpty() || act.reason() == Reason.OPERATOR_REQUEST;
     }
 
     private static Plan watchdogUnavailable(Exception cause) {

@@ -75,7 +75,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
     public final FakeClock clock = new FakeClock();
     /** The {@code --force-new-cluster} requests that Docker has received. */
     public final List<ForceRequest> forceRequests = new ArrayList<>();
-    /** The placement constraints that were handed to the {@link PinWatchdog}. */
+    /** The placement constraints that were handed to the {@link DataWatchdog}. */
     public final List<Operation.ServicePin> watchdogPins = new ArrayList<>();
     /** Each new plan of the force rule, as its kind and reason, for example "wait hold". */
     public final List<String> forceDecisions = new ArrayList<>();
@@ -125,7 +125,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
         stubs.put("listGossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
         stubs.put("readSpecs", _ -> new ApiReply.Ok<>(Set.of()));
         stubs.put("readNodeSetup", _ -> new ApiReply.Ok<>(NodeSetup.DEFAULTS));
-        stubs.put("startPinWatchdog", _ -> (HostGateway.Watchdog) watchdogPins::addAll);
+        stubs.put("startDataWatchdog", _ -> (HostGateway.Watchdog) watchdogPins::addAll);
         stubs.put("readLastLogIndex", _ -> 0L);
         restart().runSeconds(1);
     }

@@ -524,10 +524,10 @@ class ReconcilerTest {
     }
 
     @Test
-    void doesNotForceUntilRequiredPinWatchdogStarts() {
+    void doesNotForceUntilRequiredDataWatchdogStarts() {
         deployDatabase();
-        var workingWatchdog = fixture.stubs.get("startPinWatchdog");
-        fixture.stubs.put("startPinWatchdog", _ -> {
+        var workingWatchdog = fixture.stubs.get("startDataWatchdog");
+        fixture.stubs.put("startDataWatchdog", _ -> {
             throw new IllegalStateException("no memory");
         });
         fixture.runSeconds(20).loseLeader().runSeconds(120);
@@ -536,34 +536,34 @@ class ReconcilerTest {
             assertThat(force.result()).isEqualTo(Result.CANCELLED);
             assertThat(force.message()).contains("no-pin-watchdog");
         });
-        fixture.stubs.put("startPinWatchdog", workingWatchdog);
+        fixture.stubs.put("startDataWatchdog", workingWatchdog);
         whenDockerReceivesForce(
                 () -> assertThat(fixture.watchdogPins).containsExactly(new Operation.ServicePin("db", "db", "host1")));
         assertThat(fixture.runSeconds(60).forceRequests).hasSize(1);
     }
 
     @Test
-    void forcesWithoutPinWatchdogIfNoPinIsNeeded() {
+    void forcesWithoutDataWatchdogIfNoPinIsNeeded() {
         deployDatabase();
         fixture.stubs.put("listTasks", _ -> new ApiReply.Ok<>(List.of()));
         AtomicInteger starts = new AtomicInteger();
-        fixture.stubs.put("startPinWatchdog", _ -> {
+        fixture.stubs.put("startDataWatchdog", _ -> {
             starts.incrementAndGet();
             throw new IllegalStateException("no memory");
         });
         fixture.runSeconds(20).loseLeader().runSeconds(120);
 
-        assertThat(starts).hasValue(0);
+        assertThat(starts).hasValue(1);
         assertThat(fixture.forceRequests).hasSize(1);
     }
 
     @Test
-    void forcesOnlyOnOperatorRequestIfPinWatchdogExitsBeforeItIsArmed() {
+    void forcesOnlyOnOperatorRequestIfDataWatchdogExitsBeforeItIsArmed() {
         deployDatabase();
         HostGateway.Watchdog exitedWatchdog = _ -> {
             throw new IllegalStateException("the watchdog has exited");
         };
-        fixture.stubs.put("startPinWatchdog", _ -> exitedWatchdog);
+        fixture.stubs.put("startDataWatchdog", _ -> exitedWatchdog);
 
         fixture.runSeconds(20).loseLeader().runSeconds(120);
         assertThat(fixture.forceRequests).isEmpty();

@@ -39,7 +39,7 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.docker.TaskTimestamps;
-import dev.holdfast.swarm.loop.PinWatchdog;
+import dev.holdfast.swarm.loop.DataWatchdog;
 import dev.holdfast.swarm.simulation.OperationChecker.Change;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -297,7 +297,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     /** Simulates the helper process that applies the pins in case the agent dies while it forces a new cluster. */
     @Override
-    public Watchdog startPinWatchdog() {
+    public Watchdog startDataWatchdog() {
         long readyAt = simulation.time.now()
                 + (host.has(Fault.Kind.SLOW_DISK) ? SLOW_WATCHDOG_START_TIME : WATCHDOG_START_TIME);
         return new Watchdog() {
@@ -313,7 +313,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 host.watchdogs.add(watchdogProcess);
                 watchdogProcess.start(() -> {
                     try {
-                        new PinWatchdog(api, api, watchdogProcess, watchdogProcess).watch(pins);
+                        new DataWatchdog(api, api, api, watchdogProcess, watchdogProcess).watch(pins);
                     } catch (InterruptedException e) {
                         throw new AssertionError(e);
                     }

@@ -94,7 +94,7 @@ class SwarmSimulationTest {
     @ValueSource(
             strings = {
                 "removed-manager",
-                "agent-restarts-after-force",
+                "return-without-agent",
                 "evicted-task",
                 "global-update",
                 "blocked-gossip-port"

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Performs the self-healing operations that go to the operating system instead of Docker's API: restarting the Docker
- * daemon, resetting stalled TCP connections, removing network links, and starting the {@link PinWatchdogProcess}.
+ * daemon, resetting stalled TCP connections, removing network links, and starting the {@link DataWatchdogProcess}.
  */
 public final class LinuxHostGateway implements HostGateway {
 
@@ -49,7 +49,7 @@ public final class LinuxHostGateway implements HostGateway {
 
     private final URI dockerHost;
     private final BiFunction<String, String, OverlayOutcome> overlayProbe;
-    private @Nullable PinWatchdogProcess watchdog;
+    private @Nullable DataWatchdogProcess watchdog;
 
     LinuxHostGateway(URI dockerHost, BiFunction<String, String, OverlayOutcome> overlayProbe) {
         this.overlayProbe = overlayProbe;
@@ -57,12 +57,12 @@ public final class LinuxHostGateway implements HostGateway {
     }
 
     @Override
-    public Watchdog startPinWatchdog() throws IOException {
+    public Watchdog startDataWatchdog() throws IOException {
         // The watchdog of an earlier, failed attempt may still be running.
         if (watchdog != null) {
             watchdog.kill();
         }
-        watchdog = PinWatchdogProcess.start(dockerHost);
+        watchdog = DataWatchdogProcess.start(dockerHost);
         return watchdog;
     }
 

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.loop;
 
 import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
@@ -8,11 +9,15 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.reason.HoldReason;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.recovery.Writers;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.Threads;
+import dev.holdfast.swarm.sense.Sensors;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,19 +28,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pins stateful services to the hosts with their data after a forced recovery, in case the agent fails to do so.
+ * Protects local data after a forced recovery, in case the agent fails to do so. No other manager is left that could.
  *
- * <p>Docker accepts no service update before the new cluster is forced, and Swarm reschedules tasks five seconds after
- * it. An agent that crashes or hangs would not be restarted in time, so the watchdog runs in a separate process. It
- * pins only the services that the recovery's journal entry names. Pausing the absent nodes is left to the restarted
- * agent, because Swarm waits 30 seconds before it marks them {@code Down}.
+ * <p>Docker accepts no change before the new cluster is forced. Five seconds after it, Swarm reschedules tasks, so
+ * stateful services must be pinned to the hosts with their data by then. After 30 seconds, Swarm marks the absent nodes
+ * {@code Down}, so those must be paused ({@link HoldReason#NODE_MAY_BE_DOWN}). An agent that crashes, hangs or is
+ * stopped would miss these deadlines, so the watchdog runs in a separate process. It pins only the services that the
+ * recovery's journal entry names.
  */
-public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock clock, Threads threads) {
+public record DataWatchdog(
+        SwarmGateway swarm,
+        ServiceGateway services,
+        SwarmAdministration administration,
+        HealClock clock,
+        Threads threads) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(PinWatchdog.class);
+    private static final Logger LOG = LoggerFactory.getLogger(DataWatchdog.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     /** How long the watchdog waits for the agent, which normally applies the pins itself. */
     private static final Duration AGENT_HEAD_START = Duration.ofSeconds(1);
+
+    /** How long the watchdog waits for the agent to pause the nodes, and for the nodes to find the new leader. */
+    private static final Duration PAUSE_DELAY = Duration.ofSeconds(10);
 
     /** Longer than forcing a new cluster can take. */
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -47,13 +61,15 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
     }
 
     /**
-     * Blocks until the services are pinned, or for at most three minutes. Call it when the agent sends the request to
+     * Blocks until the data is protected, or for at most three minutes. Call it when the agent sends the request to
      * force a new cluster.
      */
     public void watch(List<Operation.ServicePin> pins) throws InterruptedException {
         Timestamp deadline = clock.timestamp().plus(TIMEOUT);
+        Timestamp pauseAt = deadline;
         boolean pinned = pins.isEmpty();
-        while (!pinned && clock.timestamp().isBefore(deadline)) {
+        boolean paused = false;
+        while (!(pinned && paused) && clock.timestamp().isBefore(deadline)) {
             SwarmSnapshot snapshot = poll();
             // Act only once this node is the sole manager. If other managers remain, no new cluster has been formed,
             // and the old quorum may have moved the services in the meantime.
@@ -61,9 +77,34 @@ public record PinWatchdog(SwarmGateway swarm, ServiceGateway services, HealClock
                 clock.sleep(POLL_INTERVAL.toNanos());
                 continue;
             }
+            pauseAt = Timestamp.earlier(pauseAt, clock.timestamp().plus(PAUSE_DELAY));
             clock.sleep(AGENT_HEAD_START.toNanos());
-            pinned = applyMissingPins(pins, snapshot);
+            pinned = pinned || applyMissingPins(pins, snapshot);
+            paused = paused || applyMissingPauses(snapshot, pauseAt);
         }
+    }
+
+    /** Pauses the absent nodes with local data, but not before the given time. Returns whether all are protected. */
+    private boolean applyMissingPauses(SwarmSnapshot snapshot, Timestamp pauseAt) {
+        if (!(Sensors.workload(services) instanceof ApiReply.Ok<Workload>(Workload workload))) {
+            return false;
+        }
+        List<SwarmNode> unguarded = snapshot.nodes().stream()
+                .filter(node -> node.manager().isEmpty() && node.isActive() && !node.isCordoned())
+                .filter(Writers.of(workload)::existOn)
+                .toList();
+        if (clock.timestamp().isBefore(pauseAt)) {
+            return unguarded.isEmpty();
+        }
+        // Swarm may mark a manager that the recovery has removed from Raft as Down even after it has returned.
+        List<SwarmNode> absent = unguarded.stream()
+                .filter(node -> !node.isReady() || node.isOutsideRaft())
+                .toList();
+        List<SwarmNode> paused =
+                threads.filter(absent, node -> administration.pause(node.id()) instanceof ApiReply.Ok<String>);
+        paused.forEach(node ->
+                LOG.warn("Swarm: the watchdog has paused {} [{}]", node.name(), HoldReason.NODE_MAY_BE_DOWN.label()));
+        return paused.size() == absent.size();
     }
 
     private SwarmSnapshot poll() {

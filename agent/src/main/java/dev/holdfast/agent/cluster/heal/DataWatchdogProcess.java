@@ -6,12 +6,13 @@ import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
+import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.host.DetachedProcess;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.Threads;
-import dev.holdfast.swarm.loop.PinWatchdog;
+import dev.holdfast.swarm.loop.DataWatchdog;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -28,13 +29,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Runs a {@link PinWatchdog} in a child JVM. If the agent crashes during a forced recovery, the child outlives it and
- * pins the stateful services, so that Swarm does not reschedule them away from their data.
+ * Runs a {@link DataWatchdog} in a child JVM. If the agent crashes during a forced recovery, the child outlives it and
+ * protects the data of the stateful services.
  *
  * <p>{@link #main} is the child's side, and an instance is the agent's handle. The child writes one byte when it is
  * ready and then reads the pins as JSON from stdin. It exits if stdin closes without any input.
  */
-final class PinWatchdogProcess implements HostGateway.Watchdog {
+final class DataWatchdogProcess implements HostGateway.Watchdog {
 
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
     private static final int READY_BYTE = 0;
@@ -44,16 +45,18 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
     /** Whether the child has received the pins. It then outlives {@link #close}, and exits by itself. */
     private boolean armed;
 
-    private PinWatchdogProcess(Process process) {
+    private DataWatchdogProcess(Process process) {
         this.process = process;
     }
 
     /** Runs the child process. The only argument is the URI of the Docker daemon. */
     static void main(String[] args) throws IOException, InterruptedException {
         DockerConnection docker = new DockerConnection(URI.create(args[0]));
-        PinWatchdog watchdog = new PinWatchdog(
-                new DockerSwarmGateway(docker),
+        DockerSwarmGateway swarm = new DockerSwarmGateway(docker);
+        DataWatchdog watchdog = new DataWatchdog(
+                swarm,
                 new DockerServiceGateway(docker),
+                new DockerSwarmAdministration(docker, swarm),
                 HealClock.system(),
                 Threads.of(Executors.newVirtualThreadPerTaskExecutor()));
         ObjectReader reader = StateDirectory.JSON.readerForListOf(Operation.ServicePin.class);
@@ -68,14 +71,14 @@ final class PinWatchdogProcess implements HostGateway.Watchdog {
     }
 
     /** Starts the child process. */
-    static PinWatchdogProcess start(URI dockerHost) throws IOException {
+    static DataWatchdogProcess start(URI dockerHost) throws IOException {
         // Reuse the agent's own java command and JVM options, including its AOT cache.
         List<String> command = Arrays.stream(
                         Files.readString(Path.of("/proc/self/cmdline")).split("\0"))
                 .takeWhile(argument -> !argument.equals("dev.holdfast.agent.Main"))
                 .collect(Collectors.toCollection(ArrayList::new));
-        command.addAll(List.of(PinWatchdogProcess.class.getName(), dockerHost.toString()));
-        return new PinWatchdogProcess(DetachedProcess.builder(command)
+        command.addAll(List.of(DataWatchdogProcess.class.getName(), dockerHost.toString()));
+        return new DataWatchdogProcess(DetachedProcess.builder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start());
     }
