@@ -18,11 +18,14 @@ public final class Await {
 
     /** For this long, {@link #until} uses the quick poll interval. After that, it uses the slow one. */
     private static final long FIRST_SECOND_NANOS = Duration.ofSeconds(1).toNanos();
+
     private static final long QUICK_POLL_NANOS = Duration.ofMillis(10).toNanos();
     /** The longest pause between two polls of {@link #until}, however long the condition takes to evaluate. */
     private static final long LONGEST_POLL_NANOS = Duration.ofMillis(750).toNanos();
     /** The longest pause between two polls of {@link #holdsFor}. */
-    private static final long LONGEST_HOLDS_FOR_POLL_NANOS = Duration.ofMillis(250).toNanos();
+    private static final long LONGEST_HOLDS_FOR_POLL_NANOS =
+            Duration.ofMillis(250).toNanos();
+
     private static final long SLOW_POLL_NANOS = Duration.ofMillis(50).toNanos();
 
     private Await() {}

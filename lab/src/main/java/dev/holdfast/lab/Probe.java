@@ -32,6 +32,7 @@ public final class Probe implements AutoCloseable {
     private final Map<Integer, Request> requests = new ConcurrentHashMap<>();
     /** The name of the host that answered each request, by sequence number. */
     private final ConcurrentSkipListMap<Integer, String> responders = new ConcurrentSkipListMap<>();
+
     private volatile boolean running = true;
 
     /** The times just before and after a request was sent. They differ noticeably if the sender was preempted. */

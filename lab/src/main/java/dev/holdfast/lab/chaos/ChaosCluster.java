@@ -110,6 +110,7 @@ final class ChaosCluster {
     private int release;
     /** The release number of Redis, which follows {@link #release} only while Redis is pinned. */
     private int redisRelease;
+
     private boolean redisIsPinned = true;
     private Optional<String> catalogHost = Optional.empty();
 

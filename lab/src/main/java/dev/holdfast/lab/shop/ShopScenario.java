@@ -37,6 +37,7 @@ public final class ShopScenario {
     private final Host near;
     /** The client on the side of the lost hosts. */
     private final Host far;
+
     private final PageReader catalog;
     private final Map<Store, Orders> orders = new EnumMap<>(Store.class);
     private final Map<Store, Orders.Count> counts = new EnumMap<>(Store.class);

@@ -92,12 +92,7 @@ class SwarmSimulationTest {
      */
     @ParameterizedTest
     @ValueSource(
-            strings = {
-                "removed-manager",
-                "return-without-agent",
-                "evicted-task",
-                "global-update",
-                "blocked-gossip-port"
+            strings = {"removed-manager", "return-without-agent", "evicted-task", "global-update", "blocked-gossip-port"
             })
     void protectsReturningNodesWithoutExemption(String name) {
         for (int seed = 1; seed <= (SOAK_RUN ? RACE_SEEDS : 4); seed++) {

@@ -74,6 +74,7 @@ public final class Trackers implements AutoCloseable {
      * the instance from preempting, and {@code OUTDONE} (another host would do better) also lowers its priority.
      */
     private Map<String, AddressTracking.Fitness> fitness = Map.of();
+
     private boolean maintenance;
     private boolean closed;
 

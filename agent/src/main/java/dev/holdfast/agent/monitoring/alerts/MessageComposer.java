@@ -44,6 +44,7 @@ final class MessageComposer {
 
     /** The text of the notification. The {@code add} methods fill this list and the three that form the receipt. */
     private final List<String> lines = new ArrayList<>();
+
     private final List<Problem> announced = new ArrayList<>();
     private final List<Alert> resolved = new ArrayList<>();
     private final List<Integer> noticeIds = new ArrayList<>();

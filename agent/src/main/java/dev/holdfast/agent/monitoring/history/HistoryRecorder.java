@@ -65,6 +65,7 @@ public final class HistoryRecorder implements AutoCloseable {
 
     /** An agent that starts within this uptime of its host is recorded as having started after a boot. */
     private static final Duration RECENT_BOOT = Duration.ofMinutes(5);
+
     private static final int MAX_QUEUED_MOVES = 1_024;
 
     private final Supplier<String> hostName;

@@ -54,6 +54,7 @@ final class Triage {
      * The nodes whose absence is planned: their host is in maintenance mode, was stopped cleanly, or has just joined.
      */
     private final List<TaskMap.Node> absentNodes;
+
     private final Optional<StaleNodes> stale;
 
     private Triage(PlannedWork planned, Optional<World> world) {
