@@ -74,10 +74,7 @@ final class ServiceLog {
         // A recovery that finished before this agent started has been noted by the previous run.
         boolean finishedInThisRun = world.transientState().startedAt().isBefore(recovery.lastProgress());
         if (finishedInThisRun) {
-            journal.note(
-                    "healed",
-                    "quorum recovered, and this node is the leader; the services are restarting and"
-                            + " have not been checked yet");
+            journal.note("healed", "quorum recovered; the services are restarting and have not been checked yet");
         }
     }
 

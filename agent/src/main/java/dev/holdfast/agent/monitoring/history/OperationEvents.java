@@ -224,10 +224,16 @@ final class OperationEvents {
                     case INCOMPLETE -> text.and("The agent stopped before the operation had completed.");
                     case UNKNOWN -> text.and("The agent stopped during the operation, so the result is unknown.");
                     default ->
-                        entry.action() == Action.DRAIN || entry.action() == Action.PAUSE
+                        isHoldForRecovery(entry)
                                 ? text.and("This keeps new tasks from starting until the old ones have stopped.")
                                 : text.because(entry.act().reason().text());
                 });
+    }
+
+    /** All steps of a recovery share one reason, which explains the restart of Docker but not a pause or a drain. */
+    private static boolean isHoldForRecovery(ActionHistory.Entry entry) {
+        return entry.act().reason() == Reason.RECOVERING
+                && (entry.action() == Action.DRAIN || entry.action() == Action.PAUSE);
     }
 
     /** Returns a verb phrase for the operation, or empty for a minor step. */
