@@ -34,6 +34,8 @@ final class Cgroups {
     /** Thaws the cgroup and its descendants, because frozen processes cannot be killed under cgroup v1. */
     static void thaw(String name) {
         for (Path parent : hierarchies()) {
+            // A depth of 4 finds the files of the cgroup and of three levels below it. Docker's containers are on the
+            // first of those levels.
             try (Stream<Path> tree = Files.find(parent.resolve(name), 4, (path, _) -> path.endsWith("freezer.state"))) {
                 for (Path stateFile : tree.toList()) {
                     Files.writeString(stateFile, "THAWED");
@@ -56,14 +58,15 @@ final class Cgroups {
     /** Retries for a moment, because a killed process stays in its cgroup until the kernel has cleaned it up. */
     private static void removeTree(Path group) {
         try {
-            Await.until("cgroup " + group + " to be empty", REMOVAL_LIMIT, () -> isRemoved(group));
+            Await.until("cgroup " + group + " to be empty", REMOVAL_LIMIT, () -> tryRemove(group));
         } catch (LabException e) {
             // A leftover cgroup is harmless, so carry on with the rest of the cleanup.
             System.err.println("lab: " + e.getMessage());
         }
     }
 
-    private static boolean isRemoved(Path group) {
+    /** Deletes the cgroup and its descendants, children first, and returns whether the cgroup is gone. */
+    private static boolean tryRemove(Path group) {
         try (Stream<Path> tree = Files.walk(group)) {
             for (Path directory : tree.filter(Files::isDirectory)
                     .sorted(Comparator.reverseOrder())

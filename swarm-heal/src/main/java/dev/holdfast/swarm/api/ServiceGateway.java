@@ -21,6 +21,10 @@ import java.util.Set;
  * The Docker operations on services, tasks and containers for self-healing. Methods block until Docker responds
  * or times out, and return failures instead of throwing them. A method that "requires a leader" succeeds only on
  * a manager of a Swarm that has one.
+ *
+ * <p>A method that changes something returns an {@code ApiReply<String>}. Unless the method documents it, the string is
+ * only a placeholder ("done"). The default implementations are stubs for test doubles, and {@code DockerServiceGateway}
+ * overrides all of them.
  */
 public interface ServiceGateway {
 
@@ -30,7 +34,10 @@ public interface ServiceGateway {
     /** Lists all services. Requires a leader. */
     ApiReply<List<SwarmService>> listServices();
 
-    /** Lists the local containers that claim a service VIP with a label. */
+    /**
+     * Lists the local containers whose {@code holdfast.address} label asks for a service VIP, which is an additional
+     * VIP that follows the containers of one service.
+     */
     default ApiReply<List<Claimant>> listClaimants() {
         return new ApiReply.Ok<>(List.of());
     }
@@ -82,7 +89,12 @@ public interface ServiceGateway {
         return new ApiReply.Ok<>(List.of());
     }
 
-    /** Lists this node's overlay load balancers. Requires a leader. */
+    /**
+     * Lists this node's overlay load balancers. Requires a leader.
+     *
+     * @param nodeAddress the address under which the Swarm lists this node, which identifies the node among each
+     *     network's gossip peers
+     */
     ApiReply<List<LoadBalancer>> listLoadBalancers(Optional<String> nodeAddress);
 
     /** Returns a failed check for each standalone container that has dropped off an overlay network. */

@@ -93,8 +93,8 @@ public final class HttpPages implements Pages {
     @Override
     public Page cluster() {
         try {
-            // Accept any version of the status page's feed. This waits only if the feed has been idle, and must first
-            // poll the other hosts.
+            // Reuse the latest version that the status page's feed has published, whatever its number. If the feed has
+            // been idle, it has no current version, and this call waits while it polls the other hosts.
             return statusFeed
                     .next(Feed.BEFORE_FIRST_VERSION, ClusterStatusCollector.TIMEOUT.multipliedBy(2))
                     .map(version -> json(version.json()))

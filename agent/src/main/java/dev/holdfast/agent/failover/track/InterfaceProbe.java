@@ -42,6 +42,9 @@ final class InterfaceProbe implements Probe {
         onResult.accept(ProbeResult.of(current == LinkState.UP, current.text()));
     }
 
+    /**
+     * Compares only the interface name, so that {@link Trackers} finds the running tracker with a newly built probe.
+     */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof InterfaceProbe probe && name.equals(probe.name);
@@ -64,7 +67,10 @@ final class InterfaceProbe implements Probe {
             notifyAll();
         }
 
-        /** Waits until an interface's state differs from the previous one. Returns immediately if there is none. */
+        /**
+         * Waits until an interface's state differs from {@code previous}, and returns the new state. If
+         * {@code previous} is empty, as on the first check, returns the current state immediately.
+         */
         synchronized LinkState awaitChange(String name, Optional<LinkState> previous) throws InterruptedException {
             LinkState current = state(name);
             while (previous.equals(Optional.of(current))) {

@@ -7,7 +7,8 @@ import java.util.Optional;
 /**
  * The current status of a tracker, which is a health check that affects the priority of VRRP instances.
  *
- * @param name the tracker's name in the configuration
+ * @param name the tracker's name in the configuration, or "services" for the synthetic tracker with which
+ *     {@link Trackers} lowers the priority when another host is better able to serve the VIP
  * @param state UP, DOWN, or UNKNOWN if there is no usable result yet; a file tracker is UP once its value was
  *     read
  * @param value the {@link ProbeResult#value} of the latest result

@@ -31,7 +31,8 @@ import java.util.stream.Stream;
  * tracker runs only once even if several instances use it. A tracker without a result has no effect.
  *
  * <p>A host that has just started must not take the VIP from a healthy host before it knows its own health. So an
- * instance does not preempt until all its trackers have a result, or {@link #FIRST_RESULTS_TIMEOUT} has passed.
+ * instance does not preempt until each of its trackers has run once, even if that gave no usable result, or until
+ * {@link #FIRST_RESULTS_TIMEOUT} has passed.
  *
  * <p>A {@link Probe} defines what a tracker checks, and a {@link TrackerReference} gives its weight for one instance.
  *
@@ -63,7 +64,7 @@ public final class Trackers implements AutoCloseable {
     private Map<Probe, TrackerThread> trackersByProbe = Map.of();
 
     private List<InstanceConfig> instances = List.of();
-    /** New instances that still wait for the first result of a tracker. */
+    /** New instances that still wait for the first run of a tracker. */
     private final Set<String> awaitingFirstResults = new HashSet<>();
 
     /** The script, check, file and process probes that the configuration defines, whether used or not. */
@@ -151,7 +152,8 @@ public final class Trackers implements AutoCloseable {
         publishedPriorities
                 .keySet()
                 .retainAll(instances.stream().map(InstanceConfig::name).toList());
-        // Publish every priority, because an instance that the reload has recreated has lost its own.
+        // Publish the unchanged priorities too. If the reload has recreated an instance, the new one has not received
+        // its effective priority yet.
         publish(/* includeUnchanged= */ true);
         created.forEach(TrackerThread::start);
     }

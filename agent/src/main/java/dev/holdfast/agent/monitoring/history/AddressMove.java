@@ -41,7 +41,10 @@ public record AddressMove(
 
     private static final int MAX_LISTED_ADDRESSES = 3;
 
-    /** The reasons for leaving MASTER which imply that another router has the VIPs now. */
+    /**
+     * The reasons for leaving MASTER which imply that another router has the VIPs now. {@code NOT_HEARD} means that
+     * this host could not send its advertisements, and stepped down when it received one from another MASTER.
+     */
     private static final Set<TransitionReason> YIELD_REASONS = EnumSet.of(
             TransitionReason.HIGHER_PRIORITY,
             TransitionReason.HIGHER_ADDRESS,

@@ -25,16 +25,21 @@ import java.util.stream.Stream;
  * Merges the {@link EventLog} entries of all hosts into the history that operators see, with one {@link Event} for each
  * occurrence. {@link #of} replays the entries in order; afterwards the timeline is immutable.
  *
- * <p>Each host records the transitions of its own problem tracker. The first start and the first end of a problem are
- * shown. The problems that a host saw while it was isolated from the others are left out.
+ * <p>Each host records the transitions of its own {@code ProblemTracker}. The first start and the first end of a
+ * problem are shown. The problems that a host saw while it was isolated from the others are left out.
  *
- * <p>A host's wall clock may be wrong, so the hosts also share a logical clock in milliseconds. An entry is often
- * written some seconds after its event. Each entry therefore has three times:
+ * <p>Because the timeline knows what has already been recorded, it also tells the event log what to write next
+ * ({@link #toEvents}, {@link #findClusterRestart}), and a restarted agent which problems to resume.
+ *
+ * <p>A host's wall clock may be wrong, so the hosts also share a hybrid logical clock. It counts milliseconds since the
+ * epoch like a wall clock, but never goes back, and jumps ahead to any later time that it sees. An entry is often
+ * written some seconds after its event. Each entry therefore has four times:
  *
  * <ul>
  *   <li>{@link LogEntry#logicalTime}: when it was written, on the logical clock. This orders the replay.
  *   <li>{@link LogEntry#eventTime}: when the event happened, on the logical clock. This orders the history.
  *   <li>{@link #wallTimeOf}: when the event happened, on the writer's wall clock. This is displayed.
+ *   <li>{@link #correctedTimeOf}: when it was written, corrected for forward clock steps. This determines its age.
  * </ul>
  */
 final class Timeline {
@@ -120,7 +125,7 @@ final class Timeline {
         return items.stream().map(Item::event).toList();
     }
 
-    /** Returns the events with which a host records the transitions of its tracker. */
+    /** Returns the events that a host should write to the log for the problems that have just started or ended. */
     List<LocalEvent> toEvents(String host, Problems problems) {
         Set<String> open = openProblemsOn(host);
         // Limit the number of starts. Every service can have a problem at once, and those entries must not evict the
@@ -156,6 +161,10 @@ final class Timeline {
     /**
      * Returns the logical time from which the age of an entry is counted. The logical clock follows a forward step of
      * the wall clock, which must not make the entries from just before the step look old.
+     *
+     * <p>For example, a host boots with a clock that is a day behind, and writes an entry. When NTP then sets the
+     * clock, the logical clock also jumps by a day, so the entry would seem a day old. Its wall-clock time is corrected
+     * for the step, and both clocks count from the epoch, so the later of the two times is used.
      */
     long correctedTimeOf(LogEntry entry) {
         return Math.max(
@@ -238,6 +247,7 @@ final class Timeline {
     private void processOneOff(LogEntry entry) {
         LocalEvent event = entry.event();
         UnaryOperator<Description> amend = UnaryOperator.identity();
+        // For a failover, this is how long the VIP had no owner. It is zero for all other events.
         Duration failover = event.clientWait();
         switch (event.kind()) {
             case NOTICE, CLUSTER_RESTART -> {
@@ -259,6 +269,7 @@ final class Timeline {
                     uncleanStarts.put(entry.host(), entry);
                     amend = text -> text.and("Its previous run ended uncleanly, as in a power failure or a crash.");
                 }
+                // After a crash or a reboot (BOOT), the host can no longer confirm that a problem had no gap.
                 if (!stoppedCleanly || event.phase() == LocalEvent.Phase.BOOT) {
                     openProblems
                             .values()
@@ -284,6 +295,8 @@ final class Timeline {
     /** Returns whether the entry repeats the last move, because both the old and the new MASTER have recorded it. */
     private boolean isOtherSideOfLastMove(LogEntry entry) {
         LogEntry last = lastMoves.get(entry.event().key());
+        // The old MASTER records a move with the phase YIELD, and the new one with ONE_OFF. Two entries with the same
+        // phase are therefore separate moves.
         return last != null
                 && last.event().phase() != entry.event().phase()
                 && !last.host().equals(entry.host())
@@ -322,6 +335,7 @@ final class Timeline {
         long logicalMillis = end.eventTime() - open.start().eventTime();
         boolean clocksAgree =
                 duration.isPositive() && Math.abs(logicalMillis - duration.toMillis()) <= CLOCK_TOLERANCE_MILLIS;
+        // The other possible phase is END_UNTIMED: the problem had gaps, or ended while the agent was not running.
         boolean wasWatched = end.event().phase() == LocalEvent.Phase.END
                 && !open.continuousObservers().isEmpty();
         String after = clocksAgree && wasWatched ? " after " + TextFormat.duration(duration) : "";

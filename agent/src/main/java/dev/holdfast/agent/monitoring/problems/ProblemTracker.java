@@ -23,10 +23,17 @@ import java.util.stream.Stream;
  * Decides when a problem starts and ends. It takes each {@link ClusterReport} and the time, and moves every
  * {@link Problem} through its {@link Stage}s. It does no I/O and is not thread-safe.
  *
- * <p>Reports are usually five seconds apart, so the short delays end one second before a report.
+ * <p>Reports are usually five seconds apart. The short delays are one second less than a multiple of five, so that
+ * jitter cannot postpone a transition by a whole report.
  *
  * <p>A <em>finding</em> is what a single report says, and a <em>problem</em> follows that finding across reports. A
- * finding can be a root <em>cause</em>, or an <em>effect</em> that is nested under its cause.
+ * finding can be a root <em>cause</em>, or an <em>effect</em> that is nested under its cause. A <em>note</em> is
+ * a finding that is shown but causes no alert. A <em>temporary note</em> is an error or warning that is expected for
+ * now, for example while a host reboots. It starts no alert, but unlike other notes it does not end one either.
+ *
+ * <p>A service can have two problems at once: a <em>general</em> problem for any of its faults, and an <em>outage</em>
+ * while it is completely down. Both have the same {@link Problem#key() key}, but each has its own
+ * {@link Problem#id() ID}. The outage's ID is the key with a prefix, and for every other problem the ID is the key.
  */
 public final class ProblemTracker {
 
@@ -36,7 +43,10 @@ public final class ProblemTracker {
      */
     private static final Duration MIN_STEP = Duration.ofSeconds(4);
 
-    /** How long a host must be unreachable before that fires. This is longer than the restart of an agent takes. */
+    /**
+     * How long a host must be unreachable before its problem fires. The delay is long enough for an agent to restart
+     * without causing an alert.
+     */
     private static final Duration HOST_DELAY = Duration.ofSeconds(14);
 
     /**
@@ -66,6 +76,7 @@ public final class ProblemTracker {
     /** Bounds the memory, because other hosts choose the subjects of their findings. */
     private static final int MAX_PROBLEMS = 2_000;
 
+    /** The tracked problems, by ID. */
     private final Map<String, Problem> problems = new LinkedHashMap<>();
 
     /** The title with which each firing problem began, by key, so that it ends under the same name. */
@@ -138,7 +149,7 @@ public final class ProblemTracker {
         }
         Set<String> responding = presence.reports().map(HostReport::node).collect(Collectors.toSet());
         reported.keySet().forEach(id -> respondingHosts.put(id, responding));
-        problems.forEach((key, problem) -> reported.computeIfAbsent(key, _ -> advanceAbsent(problem, report, now)));
+        problems.forEach((id, problem) -> reported.computeIfAbsent(id, _ -> advanceAbsent(problem, report, now)));
         List<Transition> transitions = reported.values().stream()
                 .filter(problem -> problem.isFiring() != wasFiring(problem.id()))
                 // An outage is only reported separately if it makes an open problem worse.
@@ -152,6 +163,7 @@ public final class ProblemTracker {
                 .forEach(problem -> problems.put(problem.id(), problem));
         transitions.forEach(
                 transition -> firstTitles.putIfAbsent(transition.problem().key(), transition.title()));
+        // The problems have just been replaced, so here wasFiring() tells whether a problem is firing now.
         firstTitles.keySet().removeIf(key -> !wasFiring(key));
         respondingHosts.keySet().retainAll(problems.keySet());
         resumedIds.retainAll(problems.values().stream()
@@ -161,9 +173,12 @@ public final class ProblemTracker {
         return transitions;
     }
 
-    /** Returns whether the problem is firing in {@link #problems}, which during a step is the previous state. */
-    private boolean wasFiring(String key) {
-        return problems.containsKey(key) && problems.get(key).isFiring();
+    /**
+     * Returns whether the problem is firing in {@link #problems}, which for most of a step is the previous state.
+     * Passing a key as the ID selects the general problem.
+     */
+    private boolean wasFiring(String id) {
+        return problems.containsKey(id) && problems.get(id).isFiring();
     }
 
     /** Advances the problems for a reported finding: its general problem and, if it is one, the service's outage. */
@@ -183,6 +198,7 @@ public final class ProblemTracker {
      */
     private Problem observe(Finding finding, Finding cause, boolean outage, Presence presence, Timestamp now) {
         Optional<Problem> before = Optional.ofNullable(problems.get(Problem.id(finding, outage)));
+        // A new problem is treated like one that has been muted so far, because neither has started its delay.
         Stage stage = before.map(Problem::stage).orElse(Stage.MUTED);
         boolean relapse =
                 stage == Stage.RESOLVED || before.filter(Problem::relapse).isPresent();
@@ -196,11 +212,13 @@ public final class ProblemTracker {
                 .map(Problem::since)
                 .orElse(now);
         Timestamp began = Timestamp.earlier(since, lostAt.orElse(now));
-        // While its finding is a temporary note, a firing problem is kept as if it could not be measured.
+        // While its finding is a temporary note, a firing problem is kept as if it could not be measured: it is absent,
+        // but not known to be gone, so it cannot be resolved.
         if (stage == Stage.FIRING && !finding.isProblem()) {
             return before.orElseThrow().absent(Optional.empty());
         }
-        // The problem stays continuous unless it was seen to be gone in between. A restart of the agent is no gap.
+        // The history only shows the duration of a continuous problem, which is one that was never seen to be gone in
+        // between. A problem that was resumed after a restart of the agent, and is still there, counts as continuous.
         boolean continuous = before.filter(_ -> stage == Stage.PENDING || stage == Stage.FIRING)
                 .map(last -> resumedIds.contains(last.id())
                         || (last.continuous() && last.goneSince().isEmpty()))
@@ -264,6 +282,7 @@ public final class ProblemTracker {
     /** Advances a problem whose finding is missing from the report. */
     private Problem advanceAbsent(Problem problem, ClusterReport report, Timestamp now) {
         if (problem.isFiring() && (!canMeasure(problem.finding(), report) || mayBeHidden(problem, report))) {
+            // The problem is not reported, but not known to be gone either, so it keeps firing without a goneSince.
             return problem.absent(Optional.empty());
         }
         Problem gone = problem.absent(problem.goneSince().or(() -> Optional.of(now)));

@@ -242,8 +242,9 @@ public record Presence(List<Agent> agents, Instant now) {
     }
 
     /**
-     * Returns the host whose policy {@code manual} makes a lost quorum wait for an operator. The result is empty while
-     * no manager has reported the loss, and if some host may still recover the quorum automatically.
+     * Returns a host that would take part in recovering the lost quorum, but waits for an operator because its recovery
+     * policy is {@code manual}. The result is empty until a manager has reported that there is no leader, and while the
+     * quorum may still be recovered automatically.
      */
     public Optional<Agent> findHostAwaitingOperator() {
         List<Agent> survivors = survivingManagers().toList();

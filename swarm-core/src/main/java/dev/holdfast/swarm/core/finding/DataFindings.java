@@ -116,8 +116,8 @@ public final class DataFindings {
 
     /**
      * Reports two containers that are both still running, as after {@code docker restart} on a task's container. The
-     * replaced one must be killed. On a clean shutdown, PostgreSQL writes a checkpoint from its outdated state and removes
-     * the lock file, which loses the other server's writes.
+     * replaced one must be killed, because a clean shutdown writes to the volume. For example, PostgreSQL writes a
+     * checkpoint from its outdated state and removes the lock file, which loses the other server's writes.
      */
     private static Optional<Finding> checkOngoingOverlap(SwarmService service, Map<String, Set<SharedVolume>> byHost) {
         List<String> containers = new ArrayList<>();
@@ -200,25 +200,33 @@ public final class DataFindings {
                 .toList();
     }
 
+    /** Reports the services that need a permanent pin, including those that only have a temporary one. */
     private static List<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
+        // mayMove() is false for a service whose task Swarm never replaces. If that service is a job, however, its next
+        // run is a new task, which may start on a host without the data.
         Stream<Finding> atRisk = DataRisk.findAll(taskMap).stream()
                 .filter(risk -> risk.mayMove(taskMap)
                         || (PlacementFindings.isJob(risk.spec(), world) && risk.mayStartWithoutData(taskMap)))
-                .map(risk -> unpinnedFinding(risk.spec().name(), risk.pin().isEmpty() && risk.mayMove(taskMap), world));
-        // A temporary pin is removed after the recovery, so it does not resolve the warning.
+                .map(risk -> {
+                    // No pin is possible if, for example, the replicas have their own data on several hosts.
+                    boolean recoveryCannotProtect = risk.pin().isEmpty() && risk.mayMove(taskMap);
+                    return noPermanentPinFinding(risk.spec().name(), recoveryCannotProtect, world);
+                });
+        // isPinned() means a temporary pin, and findAll() skips such services. That pin is removed after the recovery,
+        // so it does not resolve the warning.
         Stream<Finding> temporarilyPinned = taskMap.services().stream()
                 .map(TaskMap.Service::spec)
                 .filter(SwarmService::isPinned)
-                .map(spec -> unpinnedFinding(spec.name(), /* unpinnable= */ false, world));
+                .map(spec -> noPermanentPinFinding(spec.name(), /* recoveryCannotProtect= */ false, world));
         return Stream.concat(atRisk, temporarilyPinned)
                 .sorted(Comparator.comparing(Finding::subject))
                 .toList();
     }
 
-    private static Finding unpinnedFinding(String name, boolean unpinnable, World world) {
+    private static Finding noPermanentPinFinding(String name, boolean recoveryCannotProtect, World world) {
         String detail =
                 "After a reboot, crash or update, Swarm may start " + name + " on a host that does not have its data.";
-        if (unpinnable) {
+        if (recoveryCannotProtect) {
             detail += " A recovery could not protect " + name
                     + (world.policy().forcesAutomatically()
                             ? ", so Holdfast may not recover a lost quorum automatically."

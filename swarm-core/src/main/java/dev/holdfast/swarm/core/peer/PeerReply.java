@@ -121,8 +121,8 @@ public sealed interface PeerReply {
      * The peer's member list, after it has merged the caller's.
      *
      * @param tokenIds the IDs of the cluster tokens (the shared secrets of the agents) that were valid while this list
-     *     was written. The receiver does not merge a list from a token that it has retired, since that token may have
-     *     leaked
+     *     was written. If the caller has since retired one of them, it does not merge the list, because that token may
+     *     have leaked, and anyone who has it could have changed the list
      */
     record Members(MemberList members, Set<String> tokenIds) implements PeerReply {}
 
@@ -172,7 +172,8 @@ public sealed interface PeerReply {
      * @param afterSeconds the time from the failure to the forced recovery
      * @param delay the reason, if any, for waiting longer than {@code swarm.heal.hold}
      * @param delegate the agent, if any, that the peer would ask to recover the Swarm instead
-     * @param restartObstacle why the peer would not restart Docker after the forced recovery, if so
+     * @param restartObstacle why the peer would leave the restart of Docker after the forced recovery to the operator;
+     *     empty if it knows of no obstacle
      */
     record Forecast(
             Verdict verdict,

@@ -19,10 +19,16 @@ import java.util.Optional;
  */
 public sealed interface RecoveryOutcome {
 
-    /** How long a step must keep failing to be reported. Steps often fail briefly while Docker elects a leader. */
+    /**
+     * How long a step must keep failing before that is reported. Steps often fail briefly while Docker elects a leader.
+     * This does not affect when or how often a step is retried.
+     */
     Duration RETRY_TIME = Duration.ofSeconds(10);
 
-    /** How long a recovery may wait for its next step. Normal waits, as for stopping tasks, take up to two minutes. */
+    /**
+     * How long a recovery may wait for its next step before it is reported as stalled. Normal waits take up to two
+     * minutes. Only the report depends on this time, so a longer wait, such as {@code Timing.WRITER_STOP}, continues.
+     */
     Duration STALL_TIME = Duration.ofMinutes(3);
 
     /**
@@ -54,6 +60,8 @@ public sealed interface RecoveryOutcome {
                     .or(() -> findCompletion(recovery.get(), world));
         }
         if (world.hasLeader()) {
+            // If a force was interrupted, it may be unknown whether it took effect, and therefore whether Docker needs
+            // a restart. No repairs follow such a force, so the operator has to decide.
             return Optional.<RecoveryOutcome>of(new Incomplete(Reason.RESULT_UNKNOWN.text()))
                     .filter(_ -> Recovery.isInDoubt(world));
         }
@@ -68,7 +76,11 @@ public sealed interface RecoveryOutcome {
     /** Returns what keeps the recovery from finishing: a restart that is left to the operator, or a failing step. */
     private static Optional<String> findObstacle(Recovery recovery, World world) {
         Recovery.Phase phase = recovery.phase();
+        // A recovery skips the RESTART phase if Holdfast cannot restart Docker, so a restart that is left to the
+        // operator shows as one that is still needed in a later phase.
         if (phase == Recovery.Phase.ACTIVATE || phase == Recovery.Phase.DONE) {
+            // "Stuck" describes Docker, which has stopped its Swarm node and cannot start it again. It is unrelated to
+            // Stalled, which describes a recovery without progress.
             boolean restartIsDue =
                     knowsDaemon(world) && (world.hasLeader() || recovery.isStuck()) && recovery.needsRestart();
             if (restartIsDue) {
@@ -108,7 +120,9 @@ public sealed interface RecoveryOutcome {
                             .leaderSeenAt()
                             .isBefore(recovery.lastProgress().plus(Timing.STEP));
         }
-        // Once other managers are back, the restart may be deferred for as long as it would cost the quorum.
+        // For the sole manager, any unfinished phase is a stall. Once other managers are back, the restart may be
+        // deferred for as long as it would cost the quorum. The wait is then only a stall if this node is still drained
+        // and no activation has been tried.
         return recovery.phase() != Recovery.Phase.DONE
                 && (world.docker().isSoleManager() || (recovery.isDrained() && !hasActivated));
     }
