@@ -302,21 +302,24 @@ public final class AddressPolicy {
 
     /**
      * Lowers the rating of a host that loses overlay packets, provided that a peer with a healthier overlay network
-     * could take over the VIP, with ports that are no worse. If there are no ports or claims to compare, the rating
-     * stays, because there is no evidence that the peer would serve clients any better.
+     * could take over the VIP, with a container and ports that are no worse. If there are no ports or claims to
+     * compare, the rating stays, because there is no evidence that the peer would serve clients any better.
      */
     private Optional<Verdict> rateByOverlayPackets(Router router, List<Integer> relevantPorts, boolean claimed) {
-        boolean outdone = world.addressTracking().report().overlayProbes().containsValue(OverlayOutcome.LOST)
-                && (claimed || !relevantPorts.isEmpty())
-                && peers.entrySet().stream()
-                        .anyMatch(peer ->
-                                peer.getValue().roleFor(router.address()).isCandidate()
-                                        && !world.addressTracking()
-                                                .report()
-                                                .claimStateFor(router.address())
-                                                .isBetterThan(peer.getValue().claimStateFor(router.address()))
-                                        && !ports.hasBetterPortsThan(peer.getKey(), router, relevantPorts)
-                                        && OverlayRanking.isBetterThanThisHost(peer.getKey(), world));
+        AddressReport local = world.addressTracking().report();
+        boolean losesPackets = local.overlayProbes().containsValue(OverlayOutcome.LOST);
+        boolean canCompare = claimed || !relevantPorts.isEmpty();
+        boolean outdone = losesPackets
+                && canCompare
+                && peers.entrySet().stream().anyMatch(peer -> {
+                    AddressReport remote = peer.getValue();
+                    boolean peerHasWorseContainer =
+                            local.claimStateFor(router.address()).isBetterThan(remote.claimStateFor(router.address()));
+                    return remote.roleFor(router.address()).isCandidate()
+                            && !peerHasWorseContainer
+                            && !ports.hasBetterPortsThan(peer.getKey(), router, relevantPorts)
+                            && OverlayRanking.isBetterThanThisHost(peer.getKey(), world);
+                });
         return outdone
                 ? Optional.of(new Verdict(
                         Fitness.OUTDONE, "its overlay network traffic is being dropped", /* handOver= */ true))

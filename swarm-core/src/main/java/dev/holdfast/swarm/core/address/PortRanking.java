@@ -132,6 +132,7 @@ final class PortRanking {
         if (ports.isEmpty()) {
             return Stream.empty();
         }
+        // This host and the peers that it probes each get an equal share of the limit on probed addresses.
         return host.hostAddresses()
                 .limit(AddressReport.MAX_PORT_PROBES / (PROBERS_PER_HOST + 1))
                 .map(address -> new Target(address, List.copyOf(ports)));

@@ -211,6 +211,8 @@ public final class SwarmClassifier {
      * successful restart does not clear that field. The state therefore remains until the daemon restarts.
      */
     private boolean isErrorStateStale() {
+        // The node works if it has an ID and no error of its own. A manager's failed call to the control plane, for
+        // example because the Swarm has no leader, is not such an error.
         boolean onlyControlPlaneCallFailed = info.controlAvailable()
                 && info.error().filter(error -> error.startsWith("rpc error")).isPresent();
         return reportedState == LocalNodeState.ERROR

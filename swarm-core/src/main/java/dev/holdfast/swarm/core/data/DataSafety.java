@@ -66,8 +66,6 @@ public final class DataSafety {
         // recovery is covered by checkForce, a daemon whose Swarm node has stopped runs no tasks, and a worker restarts
         // Docker only after a manager has stopped its tasks.
         if (!world.hasLeader()) {
-            // Pins need a leader. A forced recovery is covered by checkForce, a stuck node runs no tasks, and a worker
-            // restarts Docker only after a manager has stopped its tasks.
             return Optional.empty();
         }
         if (world.workload().isEmpty()) {

@@ -225,6 +225,7 @@ final class PlacementFindings {
                 .findFirst();
     }
 
+    /** Returns whether a task of the service is waiting out a long restart delay, as in a periodic job. */
     private static boolean isBetweenRuns(SwarmService spec, World world) {
         return world.workload().stream()
                 .flatMap(workload -> workload.tasks().stream())

@@ -61,7 +61,10 @@ public final class RootCauses {
     private enum Match {
         /** The cause always explains the effect. */
         ALWAYS,
-        /** The subject of the cause is the whole Swarm. */
+        /**
+         * The subject of the cause is the whole Swarm. Some codes can have either subject: {@code SWARM_NO_LEADER}
+         * names a host instead if that host has no contact with a leader that another host can reach.
+         */
         WHOLE_SWARM,
 
         /** Like {@link #WHOLE_SWARM}, for an effect that concerns the whole Swarm or a lost host. */

@@ -258,11 +258,11 @@ public final class ServiceFindings {
         List<String> failing = hostsOf(faults, world);
         if (!usesMesh(name, world)) {
             // If a host-mode port also fails on a healthy host, the fault lies with the service and not with the hosts.
-            List<CheckResult> ofHosts = ServiceHealth.of(world).stream()
+            List<CheckResult> hostFaults = ServiceHealth.of(world).stream()
                     .flatMap(health -> health.faults().stream())
                     .filter(fault -> fault.service().isEmpty() || fault.kind() == CheckResult.Kind.RULES)
                     .toList();
-            return hostsOf(ofHosts, world).containsAll(failing) ? failing : List.of();
+            return hostsOf(hostFaults, world).containsAll(failing) ? failing : List.of();
         }
         // A service that refuses connections everywhere is at fault itself, because the packets do arrive.
         if (faults.stream().allMatch(fault -> fault.kind() == CheckResult.Kind.PORT)

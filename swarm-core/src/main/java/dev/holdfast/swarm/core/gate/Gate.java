@@ -308,6 +308,9 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
      * Ensures that only one host runs a cluster-wide action at a time. Each host first announces its action and then
      * queries its peers, so at least one of two contenders sees the other. The host with the greater node ID backs off,
      * and the other retries at once. This is the one-bit mutual exclusion algorithm of Burns and Lynch.
+     *
+     * <p>A report that cannot be decoded may hide a contender. It blocks only the actions that begin a procedure, and
+     * not the later steps; see {@link #checkReadable}.
      */
     private static Optional<Plan> checkTurn(Plan.Act proposal, World world) {
         if (proposal.action().scope() != Action.Scope.CLUSTER) {

@@ -101,7 +101,7 @@ public sealed interface Operation {
     /** Reactivates a node that Holdfast has drained or paused. The subject is the node ID. */
     record Activate(String subject) implements Operation {}
 
-    /** Stops a standalone container. The subject is the container ID. */
+    /** Stops a standalone container, or a task left running after a leave. The subject is the container ID. */
     record StopContainer(String subject) implements Operation {}
 
     /** Starts a standalone container. The subject is the container ID. */

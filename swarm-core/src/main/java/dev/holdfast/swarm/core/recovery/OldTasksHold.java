@@ -134,8 +134,8 @@ final class OldTasksHold {
         if (oldServices.isEmpty()) {
             return Optional.of(Timing.TASK_STOP).filter(_ -> mayHaveUnknownTasks(node, workload, world));
         }
-        // The leader may list a task as running forever although its container is gone, so the agent's report takes
-        // precedence.
+        // The leader may list a task as running forever although its container is gone. So if the agent has reported,
+        // only a writer that it lists gets the longer timeout.
         reported.ifPresent(oldServices::retainAll);
         return Optional.of(
                 oldServices.stream().anyMatch(Writers.of(world)::isWriter) ? Timing.WRITER_STOP : Timing.TASK_STOP);

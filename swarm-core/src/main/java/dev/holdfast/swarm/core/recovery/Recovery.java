@@ -43,8 +43,8 @@ import java.util.stream.Stream;
  * own actions on disk ({@link ActionHistory}), so the sequence resumes after a crash of the agent. {@link Outcomes}
  * determines whether an interrupted step took effect.
  *
- * <p>This is the only class in the package that reads the journal. Its static methods also answer questions about steps
- * that any host can take, such as restarting Docker.
+ * <p>The rules in this package read the journal only through this class. Its static methods therefore also answer
+ * questions about steps that any host can take, such as restarting Docker.
  *
  * @param forceEntry the journal entry of the forced recovery
  * @param force the operation of that entry
@@ -79,7 +79,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /**
      * Returns the recovery that follows this node's last forced recovery. Returns empty if that is too old, if it is
-     * not known to have taken effect, or if the node has left the Swarm since.
+     * not known to have taken effect, or if the node has left the Swarm since. A failed attempt still counts if it has
+     * left Docker {@linkplain #isStuck stuck}, because Docker then needs the restart too.
      */
     public static Optional<Recovery> of(World world) {
         return afterLastForce(world)
@@ -323,6 +324,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
             if (entry.wasExecuted() && entry.action() != Action.UNPIN) {
                 entry.operation().pins().forEach(pin -> ids.add(pin.serviceId()));
             } else if (entry.succeeded()) {
+                // Only an UNPIN gets here. A pin counts once it was attempted, but its removal only if that succeeded.
                 entry.operation().pins().forEach(pin -> ids.remove(pin.serviceId()));
             }
         }

@@ -146,13 +146,13 @@ public record ServiceHealth(
                         || check.service().filter(failing::contains).isEmpty())
                 .forEach(checks::add);
         // The check of the standalone containers also looks up service names. A name that does not resolve counts as a
-        // fault only if its service should be running (an "unbound" service).
-        List<String> unbound = StartServiceRule.findUnbound(world).stream()
+        // fault only if its service should always be running, which excludes jobs.
+        List<String> unresolvedNames = StartServiceRule.findUnbound(world).stream()
                 .map(SwarmService::name)
                 .toList();
         world.result(new Query.CheckStandaloneContainers()).orElse(List.of()).stream()
                 .filter(check -> check.kind() != Kind.SERVICE_NAME
-                        || check.service().filter(unbound::contains).isPresent())
+                        || check.service().filter(unresolvedNames::contains).isPresent())
                 .forEach(checks::add);
         if (lastCheckTime(world).isEmpty()) {
             checks.add(

@@ -152,7 +152,8 @@ public record ActionHistory(List<Entry> entries) {
 
     /**
      * Returns the epoch that this agent's latest forced recovery started, or 0 if that recovery did not run under the
-     * given node id. The epoch is the number of forced recoveries in the history of a Raft state.
+     * given node id, or was interrupted and is known not to have taken effect. The epoch is the number of forced
+     * recoveries in the history of a Raft state.
      */
     long forcedEpoch(Optional<String> nodeId) {
         return lastExecuted(Action.FORCE)

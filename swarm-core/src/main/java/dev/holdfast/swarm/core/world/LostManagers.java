@@ -250,6 +250,7 @@ public record LostManagers(
         if (stillLost.isEmpty() || estimateHolds) {
             return hadLeaderUntil;
         }
+        // The lease grows with the outage, so that a manager that stays away causes ever fewer disk writes.
         Duration tenthOfOutage =
                 Duration.between(stillLost.getLast().since(), now).dividedBy(10);
         return now.plus(MIN_LEADER_ESTIMATE_STEP).plus(tenthOfOutage);

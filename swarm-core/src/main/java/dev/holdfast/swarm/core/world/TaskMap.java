@@ -427,7 +427,11 @@ public record TaskMap(
         return result;
     }
 
-    /** Maps each host name in this map to the name that the same node has in {@code next}. */
+    /**
+     * Maps each host name in this map to the name that the same node has in {@code next}, so that the data nodes follow
+     * a host that was renamed, or that is now {@linkplain Node#host named by its id}. If several nodes share a name,
+     * the one that this agent observed first decides.
+     */
     private Map<String, String> mapHostNamesTo(TaskMap next) {
         Map<String, String> newNames = new HashMap<>();
         nodes.values().stream()

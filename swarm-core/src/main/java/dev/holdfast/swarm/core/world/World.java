@@ -94,7 +94,8 @@ public record World(
 
     /**
      * Updates the derived state. Each of its parts sees the new observed state, but the old values of all derived
-     * state, so the order among those parts does not matter.
+     * state, so the order among those parts does not matter. A new query result may also reveal whether an earlier
+     * operation took effect, in which case {@link Outcomes} corrects the history.
      */
     private World withDerivedState(Observation observation) {
         return new World(
