@@ -189,7 +189,7 @@ public final class ClusterVrrpBridge implements LocalMember {
     private Optional<InetAddress> swarmNodeAddress() {
         return reconciler
                 .get()
-                .flatMap(running -> running.world().docker().snapshot())
+                .flatMap(current -> current.world().docker().snapshot())
                 .flatMap(SwarmSnapshot::nodeAddress)
                 .flatMap(address -> Endpoint.parse(address, Endpoint.SWARM_PORT))
                 .flatMap(Endpoint::address);

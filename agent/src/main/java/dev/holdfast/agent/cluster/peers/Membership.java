@@ -64,7 +64,7 @@ public final class Membership {
     private volatile MemberList list = MemberList.EMPTY;
 
     /** The IDs of the tokens under which the list was written. Anybody who has one of them could have changed it. */
-    private Set<String> writerTokenIds = Set.of();
+    private Set<String> listTokenIds = Set.of();
 
     /** The IDs of the tokens that the configuration accepts. */
     private Set<String> acceptedTokenIds = Set.of();
@@ -135,9 +135,9 @@ public final class Membership {
      * Returns the part of the list that is valid for this cluster, and loads the list from disk on the first call.
      *
      * <p>If the list was written under none of the cluster tokens, either the token was replaced or this host has
-     * moved. After a replacement, the settings must survive, or a cluster under {@code observe} would start to act.
-     * After a move, the result is empty, so that the host neither imposes its old settings on the other cluster nor
-     * discloses the secret alert URL to it.
+     * moved. After a replacement, the settings must survive, or a cluster whose recovery policy is {@code observe}
+     * would fall back to the default and start to act. After a move, the result is empty, so that the host neither
+     * imposes its old settings on the other cluster nor discloses the secret alert URL to it.
      */
     public synchronized MemberList loadFor(ClusterIdentity cluster) {
         if (!loaded) {
@@ -146,7 +146,7 @@ public final class Membership {
                     .tryLoad(FILE, SavedState.class)
                     .orElse(new SavedState(Set.of(), Set.of(), Set.of(), MemberList.EMPTY));
             loaded = true;
-            writerTokenIds = state.tokenIds();
+            listTokenIds = state.tokenIds();
             retiredTokenIds.addAll(state.retiredTokenIds());
             vips = state.vips();
             list = state.list();
@@ -158,7 +158,7 @@ public final class Membership {
     }
 
     private boolean hasKnownToken(ClusterIdentity cluster) {
-        return cluster.secrets().stream().map(Membership::idOf).anyMatch(writerTokenIds::contains);
+        return cluster.secrets().stream().map(Membership::idOf).anyMatch(listTokenIds::contains);
     }
 
     /**
@@ -194,12 +194,12 @@ public final class Membership {
                 LOG.warn(
                         "Peers: this host now belongs to a different cluster; discarding the previous members and settings");
             }
-            writerTokenIds = Set.of();
+            listTokenIds = Set.of();
         }
         list = kept;
         recordVips(cluster.vips());
         acceptedTokenIds = cluster.secrets().stream().map(Membership::idOf).collect(Collectors.toSet());
-        writerTokenIds = Stream.concat(writerTokenIds.stream(), acceptedTokenIds.stream())
+        listTokenIds = Stream.concat(listTokenIds.stream(), acceptedTokenIds.stream())
                 .collect(Collectors.toSet());
         retiredTokenIds.removeAll(acceptedTokenIds);
         fileUpToDate = false;
@@ -214,12 +214,12 @@ public final class Membership {
      * @return whether the list was rebuilt
      */
     synchronized boolean rebuildIfTokenRetired() {
-        if (writerTokenIds.equals(acceptedTokenIds)) {
+        if (listTokenIds.equals(acceptedTokenIds)) {
             return false;
         }
-        retiredTokenIds.addAll(writerTokenIds);
+        retiredTokenIds.addAll(listTokenIds);
         retiredTokenIds.removeAll(acceptedTokenIds);
-        writerTokenIds = acceptedTokenIds;
+        listTokenIds = acceptedTokenIds;
         fileUpToDate = false;
         store(list().resetTo(verifiedMembers, System.currentTimeMillis()));
         LOG.warn(
@@ -238,7 +238,7 @@ public final class Membership {
 
     /** Returns the request that sends this replica to another agent. */
     synchronized PeerRequest.Members toSyncRequest() {
-        return new PeerRequest.Members(list, writerTokenIds);
+        return new PeerRequest.Members(list, listTokenIds);
     }
 
     /** Returns a hash that identifies a token without revealing it. */
@@ -466,7 +466,7 @@ public final class Membership {
             return;
         }
         logChanges(before, next);
-        fileUpToDate = stateDirectory.get().trySave(FILE, new SavedState(writerTokenIds, retiredTokenIds, vips, next));
+        fileUpToDate = stateDirectory.get().trySave(FILE, new SavedState(listTokenIds, retiredTokenIds, vips, next));
         list = next;
         listener.accept(new Change(before, next, shouldAnnounce, runningAgents()));
     }

@@ -208,7 +208,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         discovery.runIfDue(current, openChannel, states);
     }
 
-    /** After a token was removed from the configuration, drops the members that have not reconnected without it. */
+    /** After a token was removed from the configuration, drops the members that have not reconnected since. */
     private void rebuildMembersIfTokenRetired() {
         boolean rebuilt = membership.rebuildIfTokenRetired();
         if (rebuilt) {

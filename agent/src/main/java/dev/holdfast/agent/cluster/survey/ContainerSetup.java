@@ -57,6 +57,7 @@ public record ContainerSetup(
                 own,
                 lacksSocket,
                 own.filter(OwnContainer::hostNetwork).isPresent() || (own.isEmpty() && seesHostInterface()),
+                // If the capabilities cannot be read, assume that none is missing: -1 has all bits set.
                 Capability.missingFrom(Capability.ofThisProcess().orElse(-1)),
                 OwnContainer::keeps));
     }

@@ -41,10 +41,11 @@ import java.util.stream.Stream;
  * <p>Alerts are grouped by the code of their root cause. Lost hosts, a lost quorum and its recovery form one group.
  *
  * <p>{@link Notifier} delivers the draft, and then calls {@link #onDelivered} or {@link #onFailure}. This class does no
- * I/O and is not thread-safe. Polls are five seconds apart, so the short delays end one second before a poll.
+ * I/O and is not thread-safe.
  *
  * <p>The <em>tracker</em> in this class is the {@code ProblemTracker}, and a <em>poll</em> is one collection of all
- * hosts' status reports.
+ * hosts' status reports. Polls are five seconds apart. The short delays are one second less than a multiple of five, so
+ * that jitter cannot postpone a notification by a whole poll.
  */
 final class AlertPolicy {
     /** The group of the alerts about lost hosts, a lost quorum and its recovery. */

@@ -29,6 +29,10 @@ import java.util.stream.Stream;
 /**
  * Writes one notification, together with the receipt for what it covers. Most sentences come from the findings and the
  * events. {@link AlertPolicy} decides which notification is due, and calls exactly one method of each instance.
+ *
+ * <p>A service can have two alerts, one for its general problem and one for its total outage. They have different
+ * <em>IDs</em>, which the receipt lists, but share a <em>key</em>, which the notification lists. For all other alerts,
+ * the ID equals the key.
  */
 final class MessageComposer {
     private static final int MAX_LINE_LENGTH = 450;
@@ -47,6 +51,8 @@ final class MessageComposer {
 
     private final List<Problem> announced = new ArrayList<>();
     private final List<Alert> resolved = new ArrayList<>();
+
+    /** The IDs of the notices and of the failovers that the text mentions. */
     private final List<Integer> noticeIds = new ArrayList<>();
 
     MessageComposer(Problems problems, AlertHistory history, Instant now) {
@@ -71,6 +77,7 @@ final class MessageComposer {
         Event latest = notices.getLast();
         addNotices(notices);
         if (notices.size() == 1) {
+            // The title of a single notice becomes the notification's title, so the text need not repeat it.
             latest.description().detail().ifPresent(detail -> lines.set(0, detail));
         }
         return finish(
@@ -194,7 +201,7 @@ final class MessageComposer {
      */
     private void addResolved(List<Alert> ended) {
         resolved.addAll(ended);
-        Map<Boolean, List<Alert>> byHasReturned = distinct(ended).stream()
+        Map<Boolean, List<Alert>> byHasReturned = oneAlertPerKey(ended).stream()
                 .collect(
                         Collectors.partitioningBy(alert -> describeReturn(alert).isPresent()));
         boolean hasHost = ended.stream().anyMatch(MessageComposer::isAboutHost);
@@ -239,7 +246,7 @@ final class MessageComposer {
         if (hosts.size() > 1) {
             return "Resolved: " + TextFormat.joinWithAnd(hosts) + " are reachable again";
         }
-        List<Alert> alerts = distinct(ended);
+        List<Alert> alerts = oneAlertPerKey(ended);
         Optional<Alert> host =
                 alerts.stream().filter(MessageComposer::isAboutHost).findFirst();
         if (host.isPresent()) {
@@ -281,7 +288,7 @@ final class MessageComposer {
     }
 
     /** Omits a service's outage if its general problem is listed too, because the reader sees them as one item. */
-    private static List<Alert> distinct(List<Alert> alerts) {
+    private static List<Alert> oneAlertPerKey(List<Alert> alerts) {
         return alerts.stream()
                 .filter(alert -> !Problem.isOutage(alert.id())
                         || alerts.stream().noneMatch(other -> other.id().equals(alert.key())))

@@ -36,8 +36,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * One run of the firewall test, on the host that starts it. It collects the test
- * packets that were lost, and the traffic that could not be tested.
+ * One run of the firewall test, on the host that starts it. It collects the test packets that were lost, and the
+ * traffic that could not be tested. An instance serves one call: {@link #run} tests all required traffic with all other
+ * hosts, whereas {@link #runOverlay} tests only the overlay network's port with one host, for self-healing.
  *
  * <p>Each other host is tested on its own thread, in rounds:
  * <ol>

@@ -108,14 +108,14 @@ record FirewallProbePlan(
         for (InstanceSpec spec : config.vrrp().specs()) {
             int ifindex = ifindex(spec);
             Optional<IpAddress> source = spec.transport().source();
+            boolean maySendFromLocal = source.isEmpty() || source.get().equals(toIpAddress(local));
             if (spec.transport() instanceof Transport.Multicast multicast
                     && interfaces.stream().anyMatch(nic -> nic.index() == ifindex && isOnLink(nic, remote))) {
                 IpAddress unspecified = new IpAddress(spec.family(), 0, 0);
                 packets.put(
                         RequiredTraffic.ofAdverts(spec),
                         vrrpPacket(ifindex, source.orElse(unspecified), multicast.group(spec.family())));
-            } else if (spec.transport().peerAddresses().contains(toIpAddress(remote))
-                    && source.stream().allMatch(toIpAddress(local)::equals)) {
+            } else if (spec.transport().peerAddresses().contains(toIpAddress(remote)) && maySendFromLocal) {
                 packets.put(
                         RequiredTraffic.ofAdverts(spec), vrrpPacket(ifindex, toIpAddress(local), toIpAddress(remote)));
             }

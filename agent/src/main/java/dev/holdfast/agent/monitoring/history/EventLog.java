@@ -100,6 +100,7 @@ final class EventLog {
         List<LocalEvent> toWrite = new ArrayList<>(events);
         if (steppedAgain) {
             clockStep = step;
+            // Every entry carries clockStep. This one has no description, so the history does not show it.
             toWrite.add(new LocalEvent(
                     LocalEvent.Phase.ONE_OFF,
                     Event.Kind.ACTED,
@@ -116,6 +117,7 @@ final class EventLog {
         return written;
     }
 
+    /** Returns the problems that the host's previous run of the agent left open, if that run ended only recently. */
     synchronized List<Finding> problemsToResume(String host) {
         return timeline.problemsToResume(host, runId, logicalTime());
     }

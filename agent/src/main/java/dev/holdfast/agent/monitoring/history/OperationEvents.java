@@ -205,7 +205,7 @@ final class OperationEvents {
                 .orElse("%.12s".formatted(id));
     }
 
-    /** Returns the history's sentence for a journal entry, or empty. */
+    /** Returns the history's sentence for a journal entry, or empty if the history should not show the entry. */
     private static Optional<Description> describeEntry(String self, ActionHistory.Entry entry, World world) {
         Optional<String> description = describeOperation(entry.operation(), world);
         // Failures in the later steps of a repair are not recorded, because the step is retried immediately. A
@@ -248,6 +248,7 @@ final class OperationEvents {
             case Operation.StartService _ ->
                 Optional.of("started the service "
                         + findService(subject, world).map(SwarmService::name).orElse(subject));
+            // A requeue adds a constraint and then removes it again. Only the first of the two operations is shown.
             case Operation.Requeue requeue ->
                 Optional.of("made Swarm reschedule "
                                 + findService(subject, world)

@@ -81,6 +81,8 @@ public final class ClusterFindings {
                 .limit(MAX_PER_HOST)
                 .map(finding -> agent.self() ? finding.asLocal(agent.name()) : finding.asRemote(agent.name()))
                 .toList();
+        // A host reports Swarm nodes by their host names, which must be translated to agent names. For the codes from
+        // NODE_DOWN to OVERLAY_PACKETS_LOST the node is the subject. Other findings may list nodes in failsOn.
         for (Finding finding : reported) {
             findings.add(
                     switch (finding.code()) {

@@ -249,7 +249,7 @@ public record ClusterReport(
 
     /** Returns a sentence that names the owner of each VIP that has one. */
     public Stream<String> describeOwners() {
-        Stream<String> shared = addresses.stream()
+        Stream<String> configured = addresses.stream()
                 .filter(group -> group.holder().isPresent())
                 .map(group -> Excerpt.join(", ", group.addresses()) + " is on "
                         + group.holder().orElseThrow() + ".");
@@ -257,19 +257,19 @@ public record ClusterReport(
                 .flatMap(local -> local.vrrp().serviceAddresses().stream())
                 .filter(address -> !address.holders().isEmpty())
                 .map(address -> address.address() + " is on " + TextFormat.joinWithAnd(address.holders()) + ".");
-        return Stream.concat(shared, ofServices);
+        return Stream.concat(configured, ofServices);
     }
 
     /** Returns the name of the host that owns the VIP, which may be a service VIP, or empty if none is known to. */
     public Optional<String> findOwner(String vip) {
-        Stream<String> shared = addresses.stream()
+        Stream<String> configured = addresses.stream()
                 .filter(group -> group.addresses().contains(vip))
                 .flatMap(group -> group.holder().stream());
         Stream<String> ofService = presence().self().status().stream()
                 .flatMap(local -> local.vrrp().serviceAddresses().stream())
                 .filter(address -> address.address().equals(vip))
                 .flatMap(address -> address.holders().stream());
-        return Stream.concat(shared, ofService).findFirst();
+        return Stream.concat(configured, ofService).findFirst();
     }
 
     /**

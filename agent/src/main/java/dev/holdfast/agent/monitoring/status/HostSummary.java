@@ -199,6 +199,7 @@ public record HostSummary(
                 .flatMap(repairs -> repairs.holds().stream())
                 .filter(hold -> hold.node().equals(node.hostname().orElse(node.id())))
                 .map(RepairReport.HoldStatus::reason)
+                // A node can have several holds. Their reasons are declared with the most urgent first.
                 .min(Comparator.naturalOrder())
                 .map(cause -> switch (cause) {
                     case RECOVERING -> " for the quorum recovery";

@@ -229,6 +229,8 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
         if (PinCandidate.of(spec, NO_DETAILS, taskMap).status().needsPin()) {
             return Optional.of(Pinning.NOT_PINNED);
         }
+        // No pin is recommended, but the service may still be free to move, for example because the operator chose to
+        // run it without its data.
         if (spec.template().onePerNode()) {
             return Optional.of(Pinning.ONE_PER_HOST);
         }

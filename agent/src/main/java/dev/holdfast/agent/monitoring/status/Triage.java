@@ -114,6 +114,7 @@ final class Triage {
         }
         List<String> absentHosts = absentNodes.stream().map(TaskMap.Node::host).toList();
         return switch (finding.code()) {
+            // Here, failsOn lists the managers that are unhealthy or outside Raft.
             case NO_FAULT_TOLERANCE ->
                 planned.inMaintenance() || (!finding.failsOn().isEmpty() && absentHosts.containsAll(finding.failsOn()));
             case NODE_DOWN,
@@ -156,6 +157,7 @@ final class Triage {
         boolean degradedButServing = finding.code() == FindingCode.SERVICE_DEGRADED
                 && service.filter(taskMap::isRunning).isPresent()
                 && !keepsCrashing;
+        // The operator can mark a service as not essential with a label.
         boolean inessential =
                 service.filter(found -> !found.spec().isEssential()).isPresent();
         // Missing replicas are also expected for a while after nodes have come or gone, as Swarm reschedules tasks.

@@ -58,6 +58,8 @@ final class VrrpFindings {
         Finding toFinding(List<AddressGroup> groups) {
             List<String> addresses =
                     groups.stream().flatMap(group -> group.addresses().stream()).toList();
+            // RootCauses looks up the subject of a possible effect in failsOn. That subject is a VIP for an address
+            // conflict, but an instance name for rejected advertisements, so both are listed.
             Stream<String> instances = groups.stream()
                     .flatMap(group -> group.members().stream())
                     .map(member -> member.instance().name());
@@ -197,7 +199,10 @@ final class VrrpFindings {
         return "";
     }
 
-    /** Reports a mix of unicast and multicast, which may work now and fail only after a failover. */
+    /**
+     * Reports a mix of unicast and multicast, which may work now and fail only after a failover. If there are already
+     * several MASTERs, that is left to {@link #checkSeveralMasters}.
+     */
     private void checkTransports(AddressGroup group) {
         String unicast =
                 hostNames(group.membersWhere(instance -> instance.config().transport() == TransportMode.UNICAST));
