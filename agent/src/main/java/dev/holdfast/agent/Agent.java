@@ -765,8 +765,9 @@ public final class Agent {
 
     /**
      * Applies the reconciler's latest assessment of how well this host can serve each VIP. The assessments adjust the
-     * VRRP priorities, so that a VIP moves to a host where its service works. In return, the reconciler is told of
-     * changed VRRP states. The other agents get a report, so that they can compare themselves with this host.
+     * VRRP priorities, so that a VIP moves to a host where its service works. This method also tells the reconciler if
+     * this host's role for a VIP has changed, and sends the other agents the report by which they compare themselves
+     * with this host.
      */
     private void applyVipAssessments(AddressTracking latest) {
         serviceAddresses

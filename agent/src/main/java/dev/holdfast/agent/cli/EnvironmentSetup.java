@@ -64,6 +64,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
             }
             return true;
         } catch (IllegalArgumentException | InitRefusedException | EngineException | GeneralSecurityException e) {
+            // The wizard's errors refer to a command-line option, but a container is configured with variables.
             output.err()
                     .println("error: "
                             + String.valueOf(e.getMessage())
@@ -184,6 +185,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                 throw e;
             }
             join(vip.address(), nic, priority, secret);
+            // Joining has written the cluster's settings to the file.
             return Files.readString(file);
         }
 

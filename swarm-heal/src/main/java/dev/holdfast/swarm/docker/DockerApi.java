@@ -45,7 +45,7 @@ record DockerApi(DockerConnection client, Duration timeout) {
      */
     static final Duration READ_TIMEOUT = Duration.ofSeconds(28);
 
-    /** How often an update is tried in a row while other writers keep changing the object. */
+    /** The maximum number of attempts at an update that keeps failing with a version conflict. */
     private static final int MAX_UPDATE_ATTEMPTS = 5;
 
     /**
@@ -95,6 +95,7 @@ record DockerApi(DockerConnection client, Duration timeout) {
     ApiReply<String> readPastEvents(String filter, Duration span, Consumer<JsonNode> consumer) {
         Instant now = Instant.now();
         long since = now.minus(span).getEpochSecond();
+        // Without "until", the stream would stay open. It has a fraction, so that the current second is included.
         BigDecimal until = BigDecimal.valueOf(ChronoUnit.MICROS.between(Instant.EPOCH, now), /* scale= */ 6);
         String path = "/events" + filter + "&since=" + since + "&until=" + until;
         return client.send("GET", path, Optional.empty(), timeout, response -> {
@@ -122,6 +123,7 @@ record DockerApi(DockerConnection client, Duration timeout) {
     }
 
     private static BoundedParser parser(InputStream response, Class<?> type) throws IOException {
+        // A RawObject is written back or compared, so it must be complete. Other types may lose oversized values.
         return new BoundedParser(
                 DockerJson.JSON.getFactory(),
                 new InputStreamReader(response, StandardCharsets.UTF_8),

@@ -269,7 +269,10 @@ public final class DockerServiceGateway implements ServiceGateway {
         return state.isPresent() && !name(state).endsWith("completed") && !service.lastUpdateWasPin();
     }
 
-    /** Returns the service's Holdfast labels. Some of them may be set on its containers instead. */
+    /**
+     * Returns the service's Holdfast labels. The data and essential labels may be set on its containers instead. The
+     * label that claims a VIP counts only on the containers, so it is stored under a separate key.
+     */
     private static Map<String, String> holdfastLabels(ServiceModel service) {
         Map<String, String> containerLabels = orEmpty(service.container().getLabels());
         Map<String, String> labels = new HashMap<>(orEmpty(service.spec().getLabels()));

@@ -277,7 +277,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
         Set<String> labels = new HashSet<>(
                 spec.map(SwarmNodeSpec::getLabels).orElse(Map.of()).keySet());
         // Hide Holdfast's own drain or pause, so that it neither causes a VIP failover nor looks like the operator's
-        // choice.
+        // choice. The labels remain in the node's traits, which is where SwarmNode.isCordoned looks for them.
         Availability availability = toEnum(spec.map(SwarmNodeSpec::getAvailability), Availability.UNKNOWN);
         boolean drainedByHoldfast = labels.remove(SwarmNode.DRAINED) && availability == Availability.DRAIN;
         boolean pausedByHoldfast = labels.remove(SwarmNode.PAUSED) && availability == Availability.PAUSE;

@@ -44,6 +44,7 @@ final class MountClassifier {
             "/(dev|proc|sys|(var/)?run(?!/media|/mount)|var/log|var/lib/docker/containers)(/.*)?",
             "/((usr/)?lib/modules|usr/share/zoneinfo|(usr/(local/)?)?s?bin)(/.*)?",
             "/etc/(localtime|timezone|hostname|hosts|resolv\\.conf|machine-id|os-release|passwd|group)",
+            // The root directory and these directories themselves, but not the paths below them.
             "/(tmp|etc/ssl/certs|var/lib/docker|var/lib/docker/volumes)?/?"));
 
     /**
@@ -136,6 +137,8 @@ final class MountClassifier {
         if (volume.isEmpty()) {
             return classifyBind(text(mount.getSource()), Boolean.FALSE.equals(mount.getRw()));
         }
+        // A container's mount has no driver options. Pass the volume's host path as "mountpoint" instead, so that
+        // classifyVolume can check whether an unknown plug-in has mounted shared storage there.
         return classifyVolume(volume, text(mount.getDriver()), Map.of("mountpoint", text(mount.getSource())));
     }
 

@@ -31,6 +31,9 @@ import java.util.stream.Stream;
  * Inspects and checks the containers that belong to no service. They keep running when their node forces a new
  * cluster or rejoins, but Docker does not announce them on their overlay networks again. Such a container has
  * <em>dropped off</em> the network: its name does not resolve, and other hosts cannot reach it.
+ *
+ * <p>{@link #check} also reports <em>unbound</em> services, whose names resolve to none of their tasks. That fault
+ * shows in the same network inspection, because Docker may announce such a task as a standalone container.
  */
 final class StandaloneContainers {
     /** The length of a Swarm network's ID. The IDs of local networks have 64 characters. */

@@ -125,7 +125,8 @@ public final class Journal {
         for (ActionHistory.Entry entry : JournalCodec.decodeEntries(readText(), clock.timestamp(), bootId)
                 .toList()) {
             loaded = loaded.with(entry);
-            if (entry.wasAnswered() && counted.add(Map.entry(entry.id(), entry.result()))) {
+            boolean succeededOrFailed = entry.wasAnswered();
+            if (succeededOrFailed && counted.add(Map.entry(entry.id(), entry.result()))) {
                 count(entry);
             }
         }

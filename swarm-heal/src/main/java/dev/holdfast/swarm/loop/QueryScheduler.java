@@ -166,6 +166,7 @@ final class QueryScheduler {
         boolean isUnchangedRoutineResult =
                 routine && snapshot.result(query).filter(result.value()::equals).isPresent();
         if (isUnchangedRoutineResult) {
+            // This queues the result without triggering a round.
             world.defer(result);
         } else {
             submit(result);

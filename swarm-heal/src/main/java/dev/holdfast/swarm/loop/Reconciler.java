@@ -68,7 +68,10 @@ public final class Reconciler {
     /** The state that was last loaded or successfully written. */
     private volatile PersistentState savedState;
 
-    /** The action history as of the last successful {@link Journal#recordSettled}, which saves late results. */
+    /**
+     * The action history as of the last successful {@link Journal#recordSettled}, which saves the results that were
+     * determined afterward from Docker's state, for example for an action that a crash interrupted.
+     */
     private volatile ActionHistory savedHistory = ActionHistory.EMPTY;
     /** The state at the start of the last background write. Used only by the thread that runs the rounds. */
     private @Nullable PersistentState lastSaveAttempt;

@@ -54,8 +54,9 @@ public interface ManagerProbe {
     }
 
     /**
-     * Probes a manager's Raft port. The outcome is {@code ANSWERS} if the port is open, {@code SILENT} if the
-     * manager is down, and {@code HIDDEN} if it may be running behind a firewall.
+     * Probes a manager's Raft port. The outcome is {@code ANSWERS} if the port is open, and {@code HIDDEN} if the
+     * manager may be running behind a firewall. It is {@code SILENT} if the manager is down, which includes a running
+     * host that refuses the connection because Docker is stopped.
      */
     default ProbeOutcome probe(Endpoint manager) {
         return isPortOpen(manager) ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT;

@@ -328,8 +328,8 @@ public final class SpecArchive {
                 // The lost manager missed the earlier change too, so it still has the version from before that.
                 return earlier.get().oldFingerprint();
             }
-            // While no manager is lost, assume the version of the previous scan. If the
-            // object had been removed by then, a manager may have missed that, so use the version that was removed.
+            // Otherwise, assume the version of the previous scan. If the object had been removed by then, a manager may
+            // have missed that, so use the version that was removed.
             return fingerprint(previous.objects(), object.subject()).or(() -> earlier.flatMap(Change::oldFingerprint));
         }
 

@@ -38,6 +38,7 @@ public final class HttpApi implements AutoCloseable {
     private final InetSocketAddress listenAddress;
     private final List<String> extraHostNames;
     private final Map<String, PageCache> pages;
+    /** Serves the event stream. It also counts every {@code HttpRefusal} of this server, whatever the path. */
     private final ServerSentEvents streams;
     private final Duration retryInterval;
     private final BooleanSupplier hasSpareDescriptors;

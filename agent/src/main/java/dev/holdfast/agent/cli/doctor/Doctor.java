@@ -235,6 +235,7 @@ public final class Doctor {
                     file + " contains a password, but is readable by all users",
                     "chmod o= " + file)));
         } else {
+            // A check without findings still counts toward the number of checks that ran.
             results.addCheck(List.of());
         }
     }

@@ -59,19 +59,19 @@ final class FirewallAdvice {
                     "ip link show   # both hosts must have the same MTU, and the network between them must support it");
         }
         // Unless the sender's own firewall rejected the packet, the receiver's firewall is the suspect.
-        String host = lost.droppedBySender() ? lost.from() : lost.to();
+        String suspect = lost.droppedBySender() ? lost.from() : lost.to();
         boolean otherHostIsSender = lost.inbound();
-        boolean droppedByOtherHost = lost.droppedBySender() ? otherHostIsSender : !otherHostIsSender;
-        String remedy = droppedByOtherHost
-                ? "sudo holdfast doctor   # run this on " + host + " to get the command for its firewall"
+        boolean suspectIsOtherHost = lost.droppedBySender() ? otherHostIsSender : !otherHostIsSender;
+        String remedy = suspectIsOtherHost
+                ? "sudo holdfast doctor   # run this on " + suspect + " to get the command for its firewall"
                 : commandsToAllow(lost.traffic(), lost.address(), lost.inbound());
         return new Finding(
                 FindingCode.FIREWALL_DROPS,
                 lost.address(),
                 packets + " do not reach " + lost.to(),
                 lost.droppedBySender()
-                        ? "An outbound firewall rule on " + host + " drops them."
-                        : "They are dropped by the firewall on " + host + " or by the network.",
+                        ? "An outbound firewall rule on " + suspect + " drops them."
+                        : "They are dropped by the firewall on " + suspect + " or by the network.",
                 remedy);
     }
 

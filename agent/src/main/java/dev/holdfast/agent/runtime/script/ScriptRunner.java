@@ -41,7 +41,10 @@ public final class ScriptRunner {
     /** The variable in which the launcher saves the original open-file limit, before the JVM raises it. */
     private static final String OPEN_FILES_VARIABLE = "HOLDFAST_OPEN_FILES";
 
-    /** Variables that scripts must not inherit, because a daemon started by a hook would apply them to itself. */
+    /**
+     * Variables that scripts must not inherit. The cluster token and the alert URL are secrets. The others describe the
+     * agent's own process, and a daemon started by a hook would apply them to itself.
+     */
     private static final Set<String> AGENT_VARIABLES = Set.of(
             OPEN_FILES_VARIABLE,
             "HOLDFAST_TOKEN",
@@ -253,6 +256,7 @@ public final class ScriptRunner {
                     .ifPresent(prlimit -> argv.addAll(List.of(prlimit, "--nofile=" + openFiles + ":", "--")));
         }
         boolean isOtherUser = runAs.uid() != Libc.geteuid();
+        // The user can be given as USER:GROUP, so a script that stays root may still have to switch its group.
         boolean isRootWithOtherGroup = runAs.uid() == 0 && runAs.gid() != 0;
         if (isOtherUser || isRootWithOtherGroup) {
             argv.addAll(List.of(

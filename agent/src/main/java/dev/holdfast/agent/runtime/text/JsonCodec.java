@@ -161,9 +161,10 @@ public final class JsonCodec {
     }
 
     /**
-     * The JSON form of a {@link Finding}, as documented for users. {@code effects} are the other findings that this one
-     * has caused. {@code folded} lists the keys of the effects that are collapsed by default, because they tell the
-     * operator nothing more than their cause does.
+     * The JSON form of a {@link Finding}, as documented for users. See that record for the components that the two
+     * share, such as {@code remote}, {@code temporary} and {@code failsOn}. {@code effects} are the other findings that
+     * this one has caused. {@code folded} lists the keys of the effects that are collapsed by default, because they
+     * tell the operator nothing more than their cause does.
      */
     record Problem(
             String code,
