@@ -239,7 +239,9 @@ class StatusAndHealCommandsTest {
                         "VRRP role: MASTER\n",
                         "Policy: observe\n",
                         "Recovery decision: would force [quorum-lost]: new cluster\n",
-                        "Action: Enable automatic recovery with sudo holdfast set policy guarded",
+                        "Action: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are"
+                                + " still running. If they are really down, enable automatic recovery with"
+                                + " sudo holdfast set policy guarded",
                         "Forced recoveries: 1 consecutive; the last one was ",
                         "Actions blocked since the agent started: witness-unreachable 2\n",
                         "Repairs:\n  rejoin: wait, two minutes [grace]\n    until: 20");
