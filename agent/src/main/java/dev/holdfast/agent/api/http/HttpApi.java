@@ -40,6 +40,7 @@ public final class HttpApi implements AutoCloseable {
     private final Map<String, PageCache> pages;
     /** Serves the event stream. It also counts every {@code HttpRefusal} of this server, whatever the path. */
     private final ServerSentEvents streams;
+
     private final Duration retryInterval;
     private final BooleanSupplier hasSpareDescriptors;
     private final Thread supervisor;

@@ -199,8 +199,8 @@ public final class Membership {
         list = kept;
         recordVips(cluster.vips());
         acceptedTokenIds = cluster.secrets().stream().map(Membership::idOf).collect(Collectors.toSet());
-        listTokenIds = Stream.concat(listTokenIds.stream(), acceptedTokenIds.stream())
-                .collect(Collectors.toSet());
+        listTokenIds =
+                Stream.concat(listTokenIds.stream(), acceptedTokenIds.stream()).collect(Collectors.toSet());
         retiredTokenIds.removeAll(acceptedTokenIds);
         fileUpToDate = false;
         peerLists.clear();
