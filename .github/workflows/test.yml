@@ -57,6 +57,7 @@ jobs:
           path: |
             */target/surefire-reports
             lab/target/lab-dumps
+            target/test-logs
 
   docs:
     runs-on: ubuntu-24.04
