@@ -73,7 +73,7 @@ class ImageTest {
     @Test
     void designListsExactlyTheShippedJars() throws IOException {
         String design = Files.readString(ROOT.resolve("docs/contributing/design.md"));
-        String table = design.substring(design.indexOf("| jars | why they are there |"));
+        String table = design.substring(design.indexOf("| JARs | Purpose |"));
         Set<String> named = table.lines()
                 .takeWhile(line -> line.startsWith("|"))
                 .map(line -> line.split("\\|", -1)[1])
