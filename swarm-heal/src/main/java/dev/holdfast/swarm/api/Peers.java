@@ -13,7 +13,10 @@ public interface Peers {
     /** Returns the known agents and their latest reports, without blocking. */
     KnownPeers hosts();
 
-    /** Fetches a fresh report from an agent. The result is empty if none arrives in time. */
+    /**
+     * Fetches a fresh report from an agent. The result is empty if none arrives in time. The default implementation has
+     * no connections, so its result is always empty.
+     */
     default Optional<AgentReport> report(String agent, Duration timeout) {
         return Optional.empty();
     }

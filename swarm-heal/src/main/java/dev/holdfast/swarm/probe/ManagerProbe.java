@@ -43,7 +43,10 @@ public interface ManagerProbe {
         return isPortOpen(endpoint) ? PortOutcome.OPEN : PortOutcome.SILENT;
     }
 
-    /** Returns the addresses of other routers that send VRRP advertisements although this host is MASTER. */
+    /**
+     * Returns the addresses of other routers that send VRRP advertisements although this host is MASTER. The caller
+     * probes them, because a router that can be heard but not reached reveals a one-way partition.
+     */
     default List<InetAddress> competingRouters() {
         return List.of();
     }

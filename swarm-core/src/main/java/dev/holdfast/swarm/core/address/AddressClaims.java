@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 
 /**
  * Works out, for one round of {@link AddressPolicy}, which local containers claim a VIP and how ready they are. A
- * container claims a VIP with the label {@code holdfast.address}. Every such container counts, whichever service it
- * belongs to.
+ * container claims a VIP with the label {@code holdfast.address}. Containers of different services can claim the same
+ * VIP.
  *
  * <p>A {@link Router} is this host's VRRP instance for one VIP.
  */
@@ -124,6 +124,10 @@ final class AddressClaims {
         return stopping ? container.state().cappedAt(Claimant.State.STOPPING) : container.state();
     }
 
+    /**
+     * Returns the containers whose label names the VIP, except those that are down or have no port at all at the VIP. A
+     * container that has some port at the VIP, but not its main port, is included, and its claim is {@code MISBOUND}.
+     */
     private Stream<Claimant> claimingContainers(Router router) {
         if (router.kind() == Kind.CONFIGURED) {
             // Containers may not claim a VIP that only comes from the configuration file.

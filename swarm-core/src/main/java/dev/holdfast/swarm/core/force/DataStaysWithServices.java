@@ -20,6 +20,7 @@ final class DataStaysWithServices implements OverridableCondition {
     @Override
     public Optional<Plan> findObjection(World world) {
         if (!world.docker().is(SwarmState.NO_LEADER)) {
+            // LeaderLost objects in every other state, and an operator cannot override that condition.
             return Optional.empty();
         }
         return DataSafety.checkForce(world);

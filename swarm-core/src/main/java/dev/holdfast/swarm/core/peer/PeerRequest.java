@@ -51,8 +51,8 @@ public sealed interface PeerRequest {
     record Reach(Endpoint manager) implements PeerRequest {}
 
     /**
-     * Asks how the Swarm's leader lists a node, so that a manager that has lost its leader can tell whether it must
-     * rejoin. The reply is {@link PeerReply.Standing}.
+     * Asks how the Swarm's leader lists a node, so that a manager that has no leader, or a different one, can tell
+     * whether it must rejoin. The reply is {@link PeerReply.Standing}.
      */
     record Standing(String nodeId) implements PeerRequest {}
 
