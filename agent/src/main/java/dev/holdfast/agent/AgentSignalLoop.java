@@ -117,9 +117,9 @@ final class AgentSignalLoop {
                     handlerClass, MethodHandles.dropArguments(run, 0, signalClass));
             Object namedSignal = signalClass.getConstructor(String.class).newInstance(name);
             Method handle = signalClass.getMethod("handle", signalClass, handlerClass);
-            Object ignored = handlerClass.getField("SIG_IGN").get(null);
+            Object sigIgn = handlerClass.getField("SIG_IGN").get(null);
             Object previousHandler = handle.invoke(null, namedSignal, proxy);
-            if (ignored.equals(previousHandler)) {
+            if (sigIgn.equals(previousHandler)) {
                 // The JVM installs no handler for a signal that the parent process ignored, as nohup and background
                 // jobs do. Restore the default disposition and try again.
                 Libc.resetSignal((int) signalClass.getMethod("getNumber").invoke(namedSignal));

@@ -9,7 +9,8 @@ import java.util.stream.Stream;
 
 /**
  * Stops and disables keepalived's systemd service, and enables and starts Holdfast's. {@link InitCommand} offers
- * this switch after it has imported a keepalived.conf.
+ * this switch after it has imported a keepalived.conf. {@link ServiceStarter} also uses this class's
+ * {@link Systemctl}.
  */
 record KeepalivedSwitch(Output output, Systemctl systemctl) {
     /** The shell command with which an operator can make the same switch. */

@@ -42,6 +42,7 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
         };
     }
 
+    /** Clears the terminal. It writes to the field, because {@link #out()} would filter out the escape sequences. */
     void clearScreen() {
         out.print("\u001b[H\u001b[2J");
     }
@@ -90,6 +91,7 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
 
     /** Prints text, with colors if the terminal supports them. */
     void printText(String text) {
+        // Filter first, and then bypass out(), whose filter would also replace the escape sequences of the colors.
         String plain = Printable.lines(HostCommands.adapt(text));
         out.print(terminal.hasColors() ? Colors.paint(plain) : plain);
     }

@@ -14,6 +14,8 @@ import picocli.CommandLine.ParseResult;
  * Implements {@code holdfast reload}, which makes the running agent re-read its configuration and prints the
  * result. The agent reads the file itself, because only its process has the systemd credentials and environment
  * variables that the file may refer to.
+ *
+ * <p>Other commands also use this class to find out which configuration file the running agent reads.
  */
 record ReloadCommand(Output output) implements Subcommand {
     /** Expires before systemd's own 90 s timeout for a reload. */

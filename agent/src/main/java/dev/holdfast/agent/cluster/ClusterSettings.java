@@ -103,6 +103,7 @@ public final class ClusterSettings {
         }
         String value;
         try {
+            // Parse the value and format it again, which validates it and gives it its canonical form.
             value = EffectiveSettings.of(config, memberList())
                     .with(key, request.value())
                     .value(key);

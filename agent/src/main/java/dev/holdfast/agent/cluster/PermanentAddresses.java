@@ -51,6 +51,7 @@ record PermanentAddresses(HoldfastConfig config, MemberList list) {
                 .toList();
     }
 
+    /** Returns whether the interface of each instance has a carrier and an address of the instance's IP family. */
     private boolean areVrrpInterfacesUp(List<InterfaceInfo> interfaces) {
         return config.vrrp().specs().stream()
                 .allMatch(spec -> interfaces.stream()

@@ -57,6 +57,7 @@ public record PinHandler(SwarmSupervisor swarm) {
         TaskMap taskMap = reconciler.world().persistentState().taskMap();
         Map<String, PinCandidate.Details> detailsById =
                 require(docker(reconciler).listDetails());
+        // The details come from a second listing, so a service that was removed in between has none and is left out.
         return workload.services().stream()
                 .sorted(Comparator.comparing(SwarmService::name))
                 .flatMap(spec -> Stream.ofNullable(detailsById.get(spec.id()))

@@ -85,6 +85,7 @@ record AllowedHosts(Set<String> names) {
         // them.
         boolean browser = headers.contains("Accept-Language")
                 || headers.get("User-Agent", "").startsWith("Mozilla/");
+        // A request without a Host header passes too. It cannot come from a browser, which always sends one.
         return path.equals("/healthz")
                 || path.equals("/readyz")
                 || (path.equals("/metrics") && !browser)

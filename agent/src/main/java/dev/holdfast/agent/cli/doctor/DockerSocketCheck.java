@@ -26,7 +26,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The {@link Doctor}'s check that Docker's socket exists, is accessible, and accepts connections and changes.
+ * The {@link Doctor}'s check that Docker's socket exists, is accessible, and accepts connections and changes. It
+ * also asks Docker for encrypted overlay networks, which need an additional firewall rule.
  *
  * @param progress receives the name of the check as it starts
  */
@@ -86,6 +87,7 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
         DockerWriteCheck check =
                 new DockerWriteCheck(new DockerConnection(config.swarm().dockerHost()), WRITE_CHECK_TIMEOUT);
         Map<DockerWriteCheck.Section, String> rejections = check.findRejections();
+        // Outside a Swarm, Holdfast changes nothing in Docker, so the rejections do no harm.
         if (rejections.isEmpty() || check.isOutsideSwarm()) {
             return List.of();
         }

@@ -148,7 +148,7 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
                 .toList();
     }
 
-    /** Refuses to keep a configuration that shares no virtual router with the cluster. */
+    /** Refuses to keep a configuration that has VRRP instances, but shares none of them with the cluster. */
     public static void requireSameRouter(HoldfastConfig own, HoldfastConfig cluster) throws InitRefusedException {
         boolean sharesRouter = own.vrrp().specs().stream()
                 .anyMatch(local -> cluster.vrrp().specs().stream().anyMatch(remote -> isSameRouter(local, remote)));

@@ -36,6 +36,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Performs the self-healing operations that go to the operating system instead of Docker's API: restarting the Docker
  * daemon, resetting stalled TCP connections, removing network links, and starting the {@link DataWatchdogProcess}.
+ * It also answers the queries that Docker cannot: about stalled connections, links that are down, and whether published
+ * ports and the overlay network work.
  */
 public final class LinuxHostGateway implements HostGateway {
 

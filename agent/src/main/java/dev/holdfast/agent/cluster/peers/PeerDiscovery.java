@@ -112,6 +112,7 @@ final class PeerDiscovery {
                 addresses.add(state.address().getAddress());
             }
         }
+        // Keep contacting all hosts that share a name, since the member list has room for only one of them.
         channel.duplicateNames().values().forEach(addresses::addAll);
         addresses.removeAll(settings.virtualAddresses());
         return addresses;

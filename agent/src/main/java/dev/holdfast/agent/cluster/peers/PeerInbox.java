@@ -150,6 +150,8 @@ final class PeerInbox {
     /**
      * Merges an agent's member list. A change starts the next round immediately, because a new unicast peer must
      * receive advertisements before it times out and becomes MASTER.
+     *
+     * @param tokenIds hashes of the cluster tokens under which the list was written; see {@link PeerRequest.Members}
      */
     void merge(String from, MemberList remoteList, Set<String> tokenIds) {
         MemberList before = membership.list();

@@ -93,6 +93,7 @@ public record PeersStatus(
 
         /** Returns whether the agent's heartbeats, which it sends once a second, are still arriving. */
         public boolean isReporting() {
+            // The age is rounded down to whole seconds, so this accepts a report that is less than two seconds old.
             return hasReportedWithin(1);
         }
 

@@ -105,6 +105,7 @@ final class EventFifo implements AutoCloseable {
                 throw new IOException("mkfifo failed");
             }
         }
+        // BasicFileAttributes has no test for a FIFO. isOther() rules out at least regular files and directories.
         if (!Files.readAttributes(path, BasicFileAttributes.class).isOther()) {
             throw new IOException("the path exists and is not a FIFO");
         }
