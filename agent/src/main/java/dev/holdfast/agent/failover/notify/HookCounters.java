@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Counts the results of notify hooks for each VRRP instance, and remembers the hooks whose last run failed. The
- * status and the metrics read them as {@link Totals}. This class is thread-safe.
+ * Counts the results of notify hooks for each VRRP instance or sync group, which is identified by its
+ * {@link NotifyEvent#subject}, and remembers the hooks whose last run failed. The status and the metrics read them
+ * as {@link Totals}. This class is thread-safe.
  */
 public final class HookCounters {
     private final Map<String, Long> succeeded = new ConcurrentHashMap<>();
@@ -17,7 +18,7 @@ public final class HookCounters {
     private final Map<String, Long> dropped = new ConcurrentHashMap<>();
 
     /** Identifies a hook by its whole command, because several hooks may use the same interpreter. */
-    private record Key(String instance, Command command) {
+    private record Key(String subject, Command command) {
         Path program() {
             return command.program();
         }
@@ -40,9 +41,9 @@ public final class HookCounters {
 
     HookCounters() {}
 
-    void recordSuccess(String instance, Command command) {
-        succeeded.merge(instance, 1L, Long::sum);
-        failing.remove(new Key(instance, command));
+    void recordSuccess(String subject, Command command) {
+        succeeded.merge(subject, 1L, Long::sum);
+        failing.remove(new Key(subject, command));
     }
 
     /**
@@ -50,15 +51,15 @@ public final class HookCounters {
      *
      * @param failure the state and the error, such as "MASTER failed: exit status 1"
      */
-    void recordFailure(String instance, Command command, String failure) {
-        failed.merge(instance, 1L, Long::sum);
+    void recordFailure(String subject, Command command, String failure) {
+        failed.merge(subject, 1L, Long::sum);
         failing.put(
-                new Key(instance, command),
-                new Totals.Failing(instance, "hook " + command.publicName() + " for " + failure));
+                new Key(subject, command),
+                new Totals.Failing(subject, "hook " + command.publicName() + " for " + failure));
     }
 
-    void recordDrop(String instance) {
-        dropped.merge(instance, 1L, Long::sum);
+    void recordDrop(String subject) {
+        dropped.merge(subject, 1L, Long::sum);
     }
 
     /**
@@ -67,9 +68,9 @@ public final class HookCounters {
      *
      * @param programs the programs that the directory contains now
      */
-    void forgetRemovedPrograms(String instance, Path directory, List<Path> programs) {
+    void forgetRemovedPrograms(String subject, Path directory, List<Path> programs) {
         failing.keySet()
-                .removeIf(key -> key.instance().equals(instance)
+                .removeIf(key -> key.subject().equals(subject)
                         && key.belongsTo(directory)
                         && !programs.contains(key.program()));
     }
@@ -79,13 +80,13 @@ public final class HookCounters {
      * reload, because a removed hook may still be running then, and fail later.
      */
     Totals totals(Map<String, NotifyConfig> hooks) {
-        failing.keySet().removeIf(key -> !key.isConfiguredIn(hooks.getOrDefault(key.instance(), NotifyConfig.EMPTY)));
+        failing.keySet().removeIf(key -> !key.isConfiguredIn(hooks.getOrDefault(key.subject(), NotifyConfig.EMPTY)));
         return new Totals(
                 Map.copyOf(succeeded), Map.copyOf(failed), Map.copyOf(dropped), List.copyOf(failing.values()));
     }
 
     /**
-     * The hook results since the agent started. The maps are keyed by instance and omit zero counts.
+     * The hook results since the agent started. The maps are keyed by subject and omit zero counts.
      *
      * @param succeeded the runs that exited with status 0
      * @param failed the runs that exited with another status, timed out, or could not be started

@@ -51,7 +51,7 @@ sealed interface Probe permits Probe.Configured, InterfaceProbe, SwarmProbe {
      */
     void check(Consumer<ProbeResult> onResult) throws IOException, InterruptedException;
 
-    /** Creates the probe for a configured tracker. */
+    /** Creates the probe for a configured tracker. The weight is dropped, so that it does not affect equality. */
     static Probe of(TrackerConfig config) {
         return switch (config.withoutWeight()) {
             case ScriptConfig script -> new ScriptProbe(script);

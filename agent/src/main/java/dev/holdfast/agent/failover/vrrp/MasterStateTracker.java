@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks whether this host is MASTER of at least one VRRP instance, and notifies a listener when that changes.
- * Self-healing depends on it, because only a MASTER may repair the Swarm. This class is thread-safe.
+ * Self-healing depends on it, because only a MASTER may repair the Swarm. The caller leaves out the
+ * {@link ServiceRouters}, because owning a service VIP does not give a host that role. This class is thread-safe.
  */
 public final class MasterStateTracker {
 

@@ -97,6 +97,7 @@ final class Notifier {
             return;
         }
 
+        // A draft without a message only renews receipts that the event log is about to evict.
         Optional<AlertMessage> message = draft.get().message();
         if (message.isPresent() && deliver(target, message.get()).isPresent()) {
             activePolicy.onFailure(now());

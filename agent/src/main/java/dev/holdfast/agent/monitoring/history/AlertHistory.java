@@ -35,7 +35,11 @@ public record AlertHistory(
         List<Failover> failovers,
         long clockMillis) {
 
-    /** How long some VIPs were unavailable until {@code host} took them over, and how long ago that was. */
+    /**
+     * How long some VIPs were unavailable until {@code host} took them over, and how long ago that was.
+     *
+     * @param id identifies the failover in {@link DeliveryReceipt#notices} once it has been announced
+     */
     public record Failover(int id, String addresses, String host, Duration duration, Duration age) {}
 
     /** Events that could not be announced within this time are only shown in the history. */

@@ -82,8 +82,9 @@ final class ClusterRestart {
     }
 
     /**
-     * Returns whether the entry was written by an agent run that preceded the unclean start. If such an entry is newer
-     * than the first host's restart, some agent was still running, so the hosts were never all down.
+     * Returns whether the entry was written by an agent run that preceded its host's unclean start, or by a host
+     * without an unclean start. If such an entry is newer than the first host's restart, some agent is taken to have
+     * been running, so the hosts were never all down.
      */
     private static boolean isFromEarlierRun(LogEntry entry, Map<String, LogEntry> uncleanStarts) {
         LogEntry start = uncleanStarts.get(entry.host());

@@ -71,8 +71,9 @@ public final class AgentMetrics {
     }
 
     /**
-     * Returns all metrics in Prometheus' text format. Uses a platform thread: on a virtual one, the JDK's BufferedWriter starts small and
-     * grows with each write. That costs 16 MB of garbage and four collections per scrape.
+     * Returns all metrics in Prometheus' text format. Uses a platform thread: on a virtual one, the JDK's
+     * BufferedWriter starts small and grows with each write. That costs 16 MB of garbage and four collections per
+     * scrape.
      *
      * @throws IllegalStateException if the calling thread is interrupted
      */

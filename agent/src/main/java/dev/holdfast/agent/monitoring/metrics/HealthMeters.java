@@ -40,11 +40,15 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
     private static Stream<Row> problemRows(List<Finding> findings) {
         Map<FindingCode, List<Finding>> byCode = findings.stream().collect(Collectors.groupingBy(Finding::code));
         return Stream.of(FindingCode.values())
+                // A constant 0 would be misleading for the codes that only holdfast doctor checks.
                 .filter(code -> code.scope() != FindingCode.Scope.DOCTOR || byCode.containsKey(code))
                 .flatMap(code -> problemRows(code, byCode.getOrDefault(code, List.of())));
     }
 
-    /** Returns a row for each affected object, or a single 0 without a subject, so that every code has a series. */
+    /**
+     * Returns a row for each affected object, or a single 0 without a subject, so that the code always has a series.
+     * The objects beyond {@link #MAX_SUBJECTS_PER_CODE} share one row, whose value is their number.
+     */
     private static Stream<Row> problemRows(FindingCode code, List<Finding> findings) {
         if (findings.isEmpty()) {
             return Stream.of(problemRow(0, code, /* subject= */ "", /* host= */ ""));

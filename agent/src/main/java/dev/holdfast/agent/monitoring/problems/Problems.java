@@ -23,8 +23,9 @@ public record Problems(ClusterReport report, List<Problem> all, List<Transition>
     }
 
     /**
-     * Returns the firing root causes and the notes. Findings from other hosts are omitted, because those hosts export
-     * them themselves.
+     * Returns the firing root causes and the notes (findings that cause no alert). Findings from other hosts are
+     * omitted, because those hosts export them themselves. A service's outage is omitted too, because its
+     * finding is also tracked as the service's general problem.
      */
     public List<Finding> forMetrics() {
         Stream<Finding> causes = all.stream()
@@ -52,7 +53,11 @@ public record Problems(ClusterReport report, List<Problem> all, List<Transition>
         return ProblemTracker.canMeasure(finding, report);
     }
 
-    /** Returns whether an untracked finding may only be missing from the report because some host is not responding. */
+    /**
+     * Returns whether an untracked finding may only be missing from the report because some host is not responding.
+     * This adds to {@link #canMeasure} for conflicts (two MASTERs or two leaders), because that host may be
+     * one of the two.
+     */
     public boolean mayBeHidden(Finding finding) {
         return ProblemTracker.mayBeHiddenByAnyHost(finding, report);
     }

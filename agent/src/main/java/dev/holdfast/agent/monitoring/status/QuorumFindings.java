@@ -43,6 +43,7 @@ final class QuorumFindings {
         }
         // The whole Swarm has no leader. Add what Holdfast is going to do, and what the operator can do.
         Optional<Agent> responsible = presence.findResponsibleManager();
+        // The original advice, to check that the managers are up and connected, is kept only if no host is lost.
         List<String> remedy = new ArrayList<>(presence.lost().isEmpty() ? noLeader.remedy() : List.of());
         Optional<Agent> manualHost = presence.findHostAwaitingOperator();
         String outlook;
@@ -56,6 +57,7 @@ final class QuorumFindings {
             outlook = responsible
                     .map(agent -> describePlan(agent, presence.now()))
                     .orElse("");
+            // An obstacle gets a finding of its own from of(), which carries the remedy.
             responsible
                     .filter(agent -> !reportsObstacle(agent))
                     .flatMap(QuorumFindings::remedyOn)

@@ -57,6 +57,7 @@ public record SwarmMembership(
         }
 
         static Node of(SwarmNode node) {
+            // SwarmNode.availability() is only the operator's choice, so add Holdfast's pause or drain to it.
             Availability unlessDrained = node.isPausedByHoldfast() ? Availability.PAUSE : node.availability();
             return new Node(
                     node.id(),

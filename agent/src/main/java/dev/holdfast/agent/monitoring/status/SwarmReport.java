@@ -93,6 +93,7 @@ public record SwarmReport(
         boolean responsibleForLostQuorum =
                 world.docker().is(SwarmState.NO_LEADER) && forcePlan.reason() != Reason.NOT_MASTER;
         Optional<ServicesReport> services = ServiceHealth.of(world).map(ServicesReport::of);
+        // ServiceHealth is unknown without a leader, so report the services that the outage has affected instead.
         if (services.isEmpty() && responsibleForLostQuorum) {
             services = Optional.of(
                     ServicesReport.of(Outage.of(world, world.docker().leaderSeenAt())));
