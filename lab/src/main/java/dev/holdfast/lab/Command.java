@@ -48,6 +48,7 @@ final class Command {
                 .put(
                         "DOCKER_CONFIG",
                         Path.of("target/docker-config").toAbsolutePath().toString());
+        // tcpdump and ip print timestamps in local time, and Sniffer and VipWatch parse them as UTC.
         builder.environment().put("TZ", "UTC");
         return builder;
     }

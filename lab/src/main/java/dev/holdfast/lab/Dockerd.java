@@ -18,7 +18,9 @@ import java.util.stream.Stream;
  * and leaves nothing behind.
  */
 public final class Dockerd extends Engine implements AutoCloseable {
+    /** Matches a logged request to force a new cluster. The log may escape the quotes of the JSON body. */
     private static final Pattern FORCE = Pattern.compile("ForceNewCluster\\\\*\":true");
+
     private static final Pattern REQUEST = Pattern.compile("msg=\"(Calling [A-Z]+ /|handling [A-Z]+ request)");
     private static final Pattern MUTATING_CALL = Pattern.compile(
             "(?:Calling (?<method>POST|PUT|DELETE|PATCH) (?<path>[^\\s\"]+)"
@@ -80,6 +82,8 @@ public final class Dockerd extends Engine implements AutoCloseable {
         // them. The runtime files of the previous run are removed, as a reboot would do, because Docker would otherwise
         // wait for the process in containerd's stale PID file. Docker also exits if containerd takes more than 15 s to
         // start, in which case the loop restarts it, as systemd would.
+        // Two marker files tell the loop what to do when Docker exits: "stop" ends it, and "restart" starts Docker
+        // again. If both exist, "stop" wins.
         String name = "dockerd" + (runs.size() + 1);
         String script = """
                 %3$s && hostname %4$s && rm -rf %1$s/pid %1$s/exec %1$s/restart %1$s/stop || exit
@@ -219,6 +223,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
     /** Returns the path at which an engine sees a file of this machine. */
     public static String pathOf(Path file) {
         try {
+            // pivotRootScript() moves this machine's root directory to /mnt.
             return ROOT.isPresent() ? "/mnt" + file.toRealPath() : file.toString();
         } catch (IOException e) {
             throw new LabException(file + " is missing", e);

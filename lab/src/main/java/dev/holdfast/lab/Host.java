@@ -222,7 +222,10 @@ public final class Host {
         return addresses().contains(ip);
     }
 
-    /** Returns the host's addresses without prefix lengths, except those on interfaces that are protodown. */
+    /**
+     * Returns the host's addresses without prefix lengths. Interfaces that are protodown are skipped, because
+     * {@link Frr} uses that flag to disable a VIP that stays assigned while its router is not MASTER.
+     */
     public List<String> addresses() {
         List<String> addresses = new ArrayList<>();
         for (JsonNode device : json("addr", "show")) {

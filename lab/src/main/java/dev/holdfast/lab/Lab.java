@@ -355,6 +355,7 @@ public final class Lab implements AutoCloseable {
             closing = List.copyOf(resources).reversed();
             ending = List.copyOf(processes);
         }
+        // Thaw first, because frozen processes cannot be killed under cgroup v1.
         Cgroups.thaw(cgroup());
         for (AutoCloseable resource : closing) {
             try {

@@ -113,6 +113,7 @@ public final class NginxSite {
     /** Disconnects a manager that is not serving the client, and waits until the Swarm has lost its quorum. */
     public void loseQuorum() {
         awaitHealthyContainers();
+        // Order the two managers so that the last one, which is disconnected, is not the one that serves the client.
         List<Dockerd> managers = owner().equals(manager)
                 ? cluster.managers()
                 : cluster.managers().reversed();

@@ -127,6 +127,7 @@ public final class Probe implements AutoCloseable {
         String before = null;
         for (Map.Entry<Integer, String> reply : responders.entrySet()) {
             Request request = requests.get(reply.getKey());
+            // A reply can arrive before the sending thread has recorded its request.
             if (request == null) {
                 continue;
             }

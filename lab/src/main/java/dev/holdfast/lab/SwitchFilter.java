@@ -62,6 +62,7 @@ public final class SwitchFilter {
     }
 
     private void replace(Set<String> rules) {
+        // Add the table before deleting it, because nft fails to delete a table that does not exist.
         StringBuilder script = new StringBuilder("add table %1$s\ndelete table %1$s\n".formatted(TABLE));
         if (!rules.isEmpty()) {
             script.append("table %s {\nchain passing {\ntype filter hook forward priority 0\n".formatted(TABLE));

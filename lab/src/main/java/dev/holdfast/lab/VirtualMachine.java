@@ -168,6 +168,7 @@ public final class VirtualMachine extends Engine {
 
     /** Connects or disconnects the cable, so that the guest's interface gains or loses its carrier. */
     public void setCarrier(boolean on) {
+        // In the guest, eth0 is a veth whose other end is "cable", in the namespace "lab". See the lab-network script.
         run("ip -n lab link set cable " + (on ? "up" : "down"));
     }
 

@@ -13,7 +13,7 @@ import java.util.Optional;
 /** Measures how many of 1,000 requests per second are lost when the MASTER is stopped gracefully. */
 record Handover() implements Benchmark {
     private static final Duration LIMIT = Duration.ofSeconds(30);
-    private static final Duration AFTERWARDS = Duration.ofSeconds(1);
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(1);
 
     @Override
     public String key() {
@@ -43,11 +43,11 @@ record Handover() implements Benchmark {
             for (int i = 0; i < plan.handovers(); i++) {
                 Running master = pair.launchHigh();
                 awaitAnswersOf(pair.high(), probe);
-                Pair.sleep(AFTERWARDS);
+                Pair.sleep(SETTLE_TIME);
                 Instant asked = Instant.now();
                 master.process().signal("TERM");
                 awaitAnswersOf(pair.low(), probe);
-                Pair.sleep(AFTERWARDS);
+                Pair.sleep(SETTLE_TIME);
                 lost.add((double) probe.lostSince(asked));
                 master.process().awaitExit(LIMIT);
             }

@@ -70,6 +70,7 @@ record Idle(int hosts) implements Benchmark {
             long before = engine.requests();
             Reading idle = watch(pid);
             Reading requests = Reading.of((double) (engine.requests() - before) / WATCH.toMinutes());
+            // Simulate an open status page by subscribing to its event stream.
             engine.host()
                     .start(
                             "page",

@@ -69,7 +69,7 @@ final class Pair implements AutoCloseable {
                 () -> low.exec("cat", "/proc/net/igmp").contains("120000E0"));
     }
 
-    /** Returns how many VIPs a host owns. */
+    /** Returns how many VIPs a host owns. {@link RouterConfig} puts all VIPs but the first in 10.78.0.0/24. */
     static long held(Host host) {
         return host.addresses().stream()
                 .filter(address -> address.startsWith("10.78.0.") || address.equals(RouterConfig.VIP))

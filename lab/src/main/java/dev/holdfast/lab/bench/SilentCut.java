@@ -30,6 +30,8 @@ final class SilentCut {
     private final Sniffer sniffer;
     private final Duration interval;
     private final Duration masterDown;
+
+    /** Picks the point in the advertisement interval for each cut. The fixed seed gives every run the same points. */
     private final Random phases = new Random(1);
 
     SilentCut(Pair pair, int intervalMillis) {

@@ -207,6 +207,7 @@ record SmallHost() implements Benchmark {
                     "TIMEFORMAT='%U %S'; { time \"$0\" status --run-dir \"$1\" >/dev/null; } 2>&1",
                     AgentProcess.executable().toString(),
                     AgentProcess.directories(proxy).getFirst().toString());
+            // Add up user and system time. Bash prints them with the locale's decimal separator.
             return Stream.of(times.strip().replace(',', '.').split(" ", -1))
                     .mapToDouble(Double::parseDouble)
                     .sum();

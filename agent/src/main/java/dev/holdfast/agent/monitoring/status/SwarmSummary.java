@@ -72,8 +72,8 @@ public record SwarmSummary(
     }
 
     /**
-     * Selects the host whose view is shown. A reliable view is preferred, and then that of the host that is responsible
-     * for a recovery.
+     * Selects the host whose view is shown. In order of importance, it prefers a host that has a reliable view, whose
+     * Docker is not down, and that is responsible for a recovery.
      */
     private static Optional<Agent> selectSource(List<Agent> agents, Instant now) {
         return agents.stream()

@@ -105,7 +105,8 @@ public final class ClusterMonitor {
         if (!unchanged) {
             changedNanos = now;
         }
-        // Keep polling for a while after a change, because the other hosts may need a moment to reflect it.
+        // Keep polling for a while after a change, because the other hosts may need a moment to reflect it. Even
+        // without a change, the report is reused only while it is younger than the poll interval.
         boolean settled = now - changedNanos > POLL_INTERVAL.toNanos() && now - polledNanos < POLL_INTERVAL.toNanos();
         return settled && latest.isPresent() ? latest.map(Problems::report) : refresh();
     }
@@ -136,7 +137,10 @@ public final class ClusterMonitor {
         }
     }
 
-    /** Returns the result of the last poll without waiting; empty before the first one, or if polls fail. */
+    /**
+     * Returns the result of the last poll without waiting. It is empty before the first poll, and once the result is
+     * older than twice the longest poll interval, which means that polls are failing.
+     */
     public Optional<Problems> latest() {
         return latest.filter(_ -> System.nanoTime() - polledNanos < 2 * BUSY_POLL_INTERVAL.toNanos());
     }

@@ -57,6 +57,7 @@ public final class ClusterStatusCollector {
         Optional<PeersStatus.Peer> serviceSource = selectServiceSource(ownServices, peers);
         return peers.stream()
                 .gather(Gatherers.mapConcurrent(
+                        // Ask all peers at once. The limit must be positive even if there are no peers.
                         peers.size() + 1,
                         peer -> requestStatus(
                                 peer, new PeerRequest.Status(brief, serviceSource.equals(Optional.of(peer))), planned)))
@@ -96,6 +97,7 @@ public final class ClusterStatusCollector {
             String why = reply instanceof PeerReply.NoAnswer(String error) ? error : reply.describeFailure();
             return Presence.withoutReport(peer, why, planned, Instant.now());
         }
+        // The skew is later added to an Instant, which would throw if a peer reported an absurd time.
         long skewSeconds =
                 Math.clamp(peerEpochSecond - Instant.now().getEpochSecond(), -Integer.MAX_VALUE, Integer.MAX_VALUE);
         try {

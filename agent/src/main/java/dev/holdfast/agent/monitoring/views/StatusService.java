@@ -32,7 +32,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Creates the {@link HostReport} of this host, and collects those of all hosts for the {@link ClusterMonitor}. */
+/**
+ * Creates the {@link HostReport} of this host, serves it to the other agents, and collects the reports of all hosts for
+ * the {@link ClusterMonitor}.
+ */
 public final class StatusService {
 
     private final Supplier<Optional<AgentStatus>> snapshots;
@@ -87,8 +90,9 @@ public final class StatusService {
     }
 
     /**
-     * Returns the known peers, plus the hosts that are named in the configured VRRP priorities but have never
-     * joined.
+     * Returns the known peers, plus the hosts that are named in the configured VRRP priorities but have never joined. A
+     * peer that is only a stale entry in the Swarm's node list (see {@link StaleNodes}) is left out, so that it is not
+     * reported as a failed host.
      */
     private List<PeersStatus.Peer> expectedPeers(AgentStatus status) {
         List<PeersStatus.Peer> known = status.peers().agents();

@@ -43,7 +43,10 @@ public record HealingForecast(
                 .orElse(WITHOUT_MASTER);
     }
 
-    /** Requests the forecast of a MASTER or, if that MASTER would delegate the recovery, of its delegate. */
+    /**
+     * Requests the forecast of a MASTER or, if that MASTER would ask another agent (its delegate) to recover the Swarm,
+     * the forecast of that agent.
+     */
     private static HealingForecast requestFrom(
             String master, HypotheticalLoss loss, BiFunction<String, PeerRequest, PeerReply> agents) {
         PeerReply reply = agents.apply(master, new PeerRequest.WhatIf(loss, /* master= */ true, Optional.empty()));

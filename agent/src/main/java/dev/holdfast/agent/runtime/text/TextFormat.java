@@ -32,8 +32,8 @@ public final class TextFormat {
     }
 
     /**
-     * Like {@link #findings}, but only counts those resulting findings ("effects") that tell the operator nothing more
-     * than their cause does.
+     * Like {@link #findings}, but collapses the resulting findings ("effects") that tell the operator nothing more than
+     * their cause does into one line, such as "2 related problems".
      */
     public static String foldedFindings(List<Finding> findings) {
         return format(findings, Finding::leavesVisible);
