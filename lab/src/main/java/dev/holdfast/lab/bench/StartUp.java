@@ -13,7 +13,7 @@ import java.util.Map;
 /** Measures the time from starting the process to its first advertisement, as the address owner (priority 255). */
 record StartUp() implements Benchmark {
     private static final Duration LIMIT = Duration.ofSeconds(20);
-    private static final double LIMIT_MILLIS = 1000;
+    private static final double GOAL_MILLIS = 1000;
 
     @Override
     public String key() {
@@ -28,7 +28,7 @@ record StartUp() implements Benchmark {
     @Override
     public List<Metric> metrics() {
         return List.of(
-                new Metric("p50", "p50", "ms", new Goal.Under(LIMIT_MILLIS)),
+                new Metric("p50", "p50", "ms", new Goal.Under(GOAL_MILLIS)),
                 new Metric("max", "max", "ms", new Goal.Informational()));
     }
 

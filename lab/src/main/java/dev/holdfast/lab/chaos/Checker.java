@@ -140,7 +140,11 @@ final class Checker {
         }
     }
 
-    /** Returns whether the checker's own observations show that the problem still existed at the given time. */
+    /**
+     * Returns whether the checker's own observations show that the problem still existed at the given time.
+     *
+     * @param key the problem's code and subject, such as {@code host-unreachable/h1}
+     */
     private boolean persisted(String key, Instant at) {
         if (cluster.leftovers.permanentAlerts().contains(key)) {
             return true;

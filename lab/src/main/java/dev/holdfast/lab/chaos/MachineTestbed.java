@@ -67,6 +67,7 @@ final class MachineTestbed implements Testbed {
     /** Builds the Dockerfile's last stage. The package's files stand in for the result of its build stage. */
     private void buildImage(VirtualMachine machine, String packageFile) {
         String baseImage = VirtualMachine.pathOf(ReadmeContainer.unpackBaseImage(repository));
+        // The package becomes an image named after the build stage, so that COPY --from=build finds its files.
         machine.run("""
                 cd $(mktemp -d -p /var/tmp)
                 tar -c -C %1$s . | docker import - lab/debian

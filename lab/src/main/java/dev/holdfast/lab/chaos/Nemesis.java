@@ -107,10 +107,10 @@ final class Nemesis {
         }
     }
 
-    /** Deploys a new release through the first of these managers that is connected and has a leader. */
+    /** Deploys a new release through the first of these managers that is intact and has a leader. */
     private void deploy(List<String> managers) {
         cluster.disturbances.add(new ChaosCluster.Disturbance(Instant.now(), new Step(Verb.DEPLOY)));
-        boolean accepted = connected(managers).stream()
+        boolean accepted = intact(managers).stream()
                 .map(cluster::engine)
                 .filter(manager -> !Swarm.nodes(manager).isEmpty())
                 .findFirst()
@@ -158,7 +158,7 @@ final class Nemesis {
         boolean served = await(
                 "failover",
                 FAILOVER_LIMIT,
-                () -> !connected(vipOwners()).isEmpty()
+                () -> !intact(vipOwners()).isEmpty()
                         && !WebPages.read(cluster.client, AgentCluster.VIP, WebPages.NAME)
                                 .isEmpty());
         if (!served) {
@@ -173,7 +173,7 @@ final class Nemesis {
     }
 
     private boolean isMarkedDown(String host) {
-        return connected(ChaosCluster.MANAGERS).stream()
+        return intact(ChaosCluster.MANAGERS).stream()
                 .map(cluster::engine)
                 .limit(1)
                 .flatMap(manager -> Swarm.nodes(manager).stream())
@@ -214,7 +214,7 @@ final class Nemesis {
     }
 
     /** Returns the hosts that have no fault, except perhaps a stopped agent. */
-    private List<String> connected(List<String> hosts) {
+    private List<String> intact(List<String> hosts) {
         return hosts.stream()
                 .filter(host -> dueRepairs(host).allMatch(Verb.START_AGENT::equals))
                 .toList();

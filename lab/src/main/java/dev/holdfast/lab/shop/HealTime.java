@@ -66,6 +66,7 @@ public final class HealTime {
     private static Run measure(Lab lab, int interval) throws IOException {
         SwarmCluster cluster = SwarmCluster.start(lab, 3, 0);
         Dockerd survivor = cluster.managers().getFirst();
+        // Remove the sample service of SwarmCluster.start, because deploy relies on a Swarm without any tasks.
         survivor.docker("service", "rm", "web");
         survivor.docker("swarm", "update", "--snapshot-interval=" + interval);
         Machines machines = new Machines(cluster, FailoverTool.HOLDFAST);

@@ -128,6 +128,7 @@ public final class Machines {
         for (Dockerd engine : engines) {
             toolOf(engine).close();
             engine.kill();
+            // The namespace and its files survive, so remove what a real host would lose: its VIPs and runtime files.
             Host host = engine.host();
             for (String address : List.of(AgentCluster.VIP, Examples.ADDRESS)) {
                 host.exec("ip", "addr", "flush", "dev", host.interfaceName(), "to", address);

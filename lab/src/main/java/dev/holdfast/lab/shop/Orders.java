@@ -134,6 +134,7 @@ public final class Orders implements AutoCloseable {
     }
 
     private Optional<Count> countAt(String address) {
+        // Copy the receipts before reading the store, so that an order written in the meantime does not count as lost.
         List<Long> acknowledged = receipts.stream().map(Receipt::order).toList();
         return clients.getFirst().call(() -> {
             try (Socket socket = new Socket()) {

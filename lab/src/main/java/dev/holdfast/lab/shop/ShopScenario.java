@@ -48,6 +48,7 @@ public final class ShopScenario {
         lost = cluster.managers().subList(0, 2);
         near = lab.host("near");
         far = lab.host("far");
+        // SwarmCluster.start creates a sample service with the same name as the shop's proxy.
         survivor.docker("service", "rm", "web");
         Shop.open(cluster.engines(), new Shop.Layout(lost.getFirst(), lost.getLast(), survivor));
         machines = new Machines(cluster, tool);

@@ -71,6 +71,7 @@ final class ClaimPolling {
         boolean recentEvent = hasRecentEvent(world, Query.EventType.SERVICE, FAST_POLL_WINDOW)
                 || hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW);
         boolean recentUpdate = hasRecentEvent(world, Query.EventType.SERVICE, MAX_UPDATE_DURATION);
+        // A VIP follows a service that claims it, or that publishes a host-mode port by which hosts are compared.
         return AddressClaims.services(world)
                 .filter(service -> service.addressLabel().isPresent()
                         || !ServicePorts.comparedInHostMode(service, world).isEmpty())

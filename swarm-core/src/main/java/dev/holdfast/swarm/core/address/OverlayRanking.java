@@ -40,6 +40,7 @@ final class OverlayRanking {
             return Optional.empty();
         }
         Collection<OverlayOutcome> links = linksOf(local.agentName().orElseThrow(), world);
+        // A link exists only once both hosts report on each other, so this host's own pending tests are checked too.
         boolean inDoubt = links.contains(OverlayOutcome.LOST)
                 || links.contains(OverlayOutcome.PENDING)
                 || local.report().overlayProbes().containsValue(OverlayOutcome.PENDING);

@@ -84,6 +84,10 @@ final class ServicePorts {
                 : webPorts;
     }
 
+    /**
+     * Returns the matching TCP ports of the services that may cause a failover. That excludes services with the label
+     * {@code holdfast.essential=false}, and those that claim a VIP, because a service VIP has its own election.
+     */
     private static List<Integer> tcpPorts(World world, BiPredicate<SwarmService, PublishedPort> isIncluded) {
         return AddressReport.limitPorts(AddressClaims.services(world)
                 .filter(service -> service.wantsTasks() && service.isEssential() && !claimsAddress(service, world))

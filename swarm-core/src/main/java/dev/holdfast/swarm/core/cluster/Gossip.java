@@ -41,6 +41,10 @@ public record Gossip(
         UNKNOWN
     }
 
+    /**
+     * Returns the membership of the node. A worker whose agent has not reported its advertise address may gossip from
+     * an address that the leader does not list, so it only counts as missing if every peer has been identified.
+     */
     public Membership membershipOf(SwarmNode node) {
         Membership byAddress = membershipOf(addressOf(node));
         boolean mayUseOtherAddress = node.manager().isEmpty()

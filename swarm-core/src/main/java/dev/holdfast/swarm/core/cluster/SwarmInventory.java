@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /**
  * An inventory of the objects that users have created or changed in a Swarm. After a split-brain, Holdfast compares
- * both inventories to find what a manager would lose by leaving its side.
+ * the inventories of the two sides to find what a manager would lose by leaving its side.
  *
  * @param items the objects, ordered by kind and name
  */

@@ -48,8 +48,8 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
     }
 
     /**
-     * Returns whether the service needs a permanent placement constraint. A temporary pin from a recovery does not
-     * count as one, because Holdfast removes it again.
+     * Returns whether the service needs a permanent placement constraint. {@code isPinned} refers to the temporary pin
+     * of a recovery. A service that has one still needs a constraint, because Holdfast removes that pin again.
      */
     static boolean needsConstraint(TaskMap.Service service, TaskMap taskMap) {
         return service.spec().isPinned() || isAtRisk(service, taskMap);

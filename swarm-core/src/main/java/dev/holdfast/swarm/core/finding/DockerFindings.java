@@ -141,7 +141,8 @@ final class DockerFindings {
                         : "Only " + quorum.votes() + " of " + quorum.members()
                                 + " managers are reachable, and the quorum is " + quorum.requiredVotes() + ".",
                 "sudo docker node ls   # bring back the Unreachable manager; if it is permanently lost, demote it and promote a worker");
-        // A manager that has returned after a forced recovery rejoins Raft by itself.
+        // A manager that has returned after a forced recovery rejoins Raft by itself. Until then, the finding is a
+        // temporary note, which causes no new alert, but does not resolve one that is already firing.
         boolean managerReturns = world.nodes().stream().anyMatch(node -> node.isReady() && node.isOutsideRaft());
         return List.of(managerReturns ? finding.asTemporaryNote().withRemedy(List.of()) : finding);
     }

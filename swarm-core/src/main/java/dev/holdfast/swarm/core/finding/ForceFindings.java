@@ -110,8 +110,9 @@ public final class ForceFindings {
     /**
      * Reports that Docker has not been restarted since a forced recovery on this host. Until a restart, Docker keeps
      * the {@code --force-new-cluster} flag, and applies it again if its manager fails
-     * ({@code nodeRunner.handleNodeExit} in Moby). The flag is not visible in Docker's API. A stale ingress load
-     * balancer also lasts until the restart, so it serves as the indicator.
+     * ({@code nodeRunner.handleNodeExit} in Moby). The flag is not visible in Docker's API. However, a forced recovery
+     * also leaves the ingress load balancer <em>stale</em>, that is, unknown to the other nodes. That too lasts until
+     * the restart, so it serves as the indicator.
      */
     static List<Finding> restartPending(World world, String host) {
         boolean hasStaleLoadBalancer =
@@ -120,6 +121,7 @@ public final class ForceFindings {
         if (!hasStaleLoadBalancer || Recovery.of(world).isPresent()) {
             return List.of();
         }
+        // Any restart of the gossip makes a load balancer stale, so check that this host has really forced a cluster.
         boolean wasForcedByAgent = world.history().lastExecuted(Action.FORCE).isPresent();
         if (!wasForcedByAgent && !wasForcedManually(world)) {
             return List.of();

@@ -51,7 +51,7 @@ final class HostModePorts {
     /**
      * Describes the host-mode TCP ports that are open only on other hosts. Two kinds of services are skipped, because
      * their clients do not use this host's VIP: those whose placement constraints exclude this node, and those that
-     * have their own VIP.
+     * have their own VIP. Only replicated services are checked, not global services or jobs.
      */
     private static List<String> describeRemotePorts(SwarmSnapshot snapshot, Workload workload) {
         var tasksOf = SwarmTask.byService(workload.tasks());

@@ -42,7 +42,10 @@ final class BootGraceElapsed implements OverridableCondition {
                 .map(bootTime -> Timestamp.earlier(world.transientState().startedAt(), bootTime));
     }
 
-    /** Returns a wait until {@code boot-grace} after the event, or empty if that time has passed. */
+    /**
+     * Returns a wait until {@code boot-grace} after the event, or empty if that time has passed.
+     * {@link ManagersAreStable} uses the same delay after another manager has returned or become unreachable.
+     */
     static Optional<Plan.Wait> waitForGraceAfter(Timestamp event, Reason reason, String detailSuffix, World world) {
         Duration grace = world.config().heal().bootGrace();
         boolean graceElapsed = !event.isYoungerThan(grace, world.now());

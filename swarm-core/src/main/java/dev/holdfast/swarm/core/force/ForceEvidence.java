@@ -113,12 +113,14 @@ public final class ForceEvidence {
         for (Endpoint manager :
                 Manager.endpoints(world.membership().others()).distinct().toList()) {
             queries.add(new Query.ProbeManager(manager));
+            // Something that listens on the Raft port without being a manager must not block "holdfast heal now".
             if (operatorRequested) {
                 queries.add(new Query.VerifyManagerCertificate(manager));
             }
         }
         queries.addAll(witnessQueries(world));
         if (world.docker().is(SwarmState.NO_LEADER)) {
+            // The forced recovery records the daemon's current run, so that a later restart of Docker can be detected.
             queries.add(new Query.InspectDaemon());
         }
         return Stream.concat(

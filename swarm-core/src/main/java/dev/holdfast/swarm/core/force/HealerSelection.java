@@ -52,6 +52,7 @@ public final class HealerSelection {
      * it is not responsible.
      */
     public static Optional<Timestamp> responsibleSince(World world) {
+        // A host that is not MASTER and has no requests is not responsible, and its masterSince is empty.
         if (world.responsibilities().isMaster()
                 || world.responsibilities().peerRequests().isEmpty()) {
             return world.responsibilities().masterSince();
