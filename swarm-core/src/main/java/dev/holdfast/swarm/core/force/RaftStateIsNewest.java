@@ -61,7 +61,8 @@ final class RaftStateIsNewest implements OverridableCondition {
     }
 
     /**
-     * Returns the host with the newest Raft state, or empty if no host's state is strictly newer than the local one.
+     * Returns the host that the recovery is left to (objection 1 in the class comment). If several hosts qualify, this
+     * is the one with the newest Raft state.
      */
     static Optional<KnownPeers.Peer> findHostWithNewerState(World world) {
         return findNewest(Standing.SHOULD_HEAL, world);

@@ -27,6 +27,7 @@ final class WorthTheOutage implements OverridableCondition {
 
     @Override
     public Optional<Plan> findObjection(World world) {
+        // In any other state there is no outage to weigh, and LeaderLost already prevents the forced recovery.
         if (!world.docker().is(SwarmState.NO_LEADER)) {
             return Optional.empty();
         }

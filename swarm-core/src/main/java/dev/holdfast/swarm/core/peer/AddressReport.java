@@ -103,7 +103,10 @@ public record AddressReport(
 
     /** The origin of a VIP. */
     public enum Kind {
-        /** The VIP belongs to a configured VRRP instance with {@code track.swarm}. It always has a MASTER. */
+        /**
+         * The VIP belongs to a configured VRRP instance with {@code track.swarm}, and containers may not claim it. It
+         * always has a MASTER.
+         */
         CONFIGURED,
         /** The VIP belongs to a configured VRRP instance, and containers may also claim it. */
         SHARED,

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  * second in which it is marked {@code Down}, so the pause starts earlier whenever there is a warning sign.
  *
  * <p>A node is <em>cordoned</em> while Holdfast, as opposed to an operator, has paused or drained it. An agent is
- * <em>silent</em> if its reports have stopped arriving.
+ * <em>silent</em> if its reports have stopped arriving although it has not announced a shutdown.
  */
 final class NodeDownHold {
 

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.world.Readmission;
 import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -61,15 +62,16 @@ public final class PinRule implements Rule {
                 || (recovery != null && !findUrgentPins(recovery, world).isEmpty())) {
             return List.of();
         }
-        boolean urgent = recovery != null
+        boolean awaitsServiceList = recovery != null
                 && recovery.isYoungerThan(Timing.RESCHEDULE)
                 && world.workload().isEmpty();
-        return List.of(new PollRequest(new Query.ListServices(), urgent ? Timing.POLL_URGENT : Timing.POLL_SLOW));
+        Duration interval = awaitsServiceList ? Timing.POLL_URGENT : Timing.POLL_SLOW;
+        return List.of(new PollRequest(new Query.ListServices(), interval));
     }
 
     /**
      * Returns this host's last forced recovery if it may still need pins. An interrupted one counts too, because it may
-     * have stopped tasks.
+     * have stopped tasks. While this node is the only manager, even an old or failed one counts.
      */
     private static Optional<Recovery> findRecoveryThatMayNeedPins(World world) {
         return Recovery.afterLastForce(world)

@@ -84,7 +84,8 @@ final class RestartHold {
     /** Returns whether this manager should grant the node's request for a drain now. */
     private static boolean acceptsRequest(SwarmNode node, World world) {
         // Each manager counts only its own drains, so the limit on attempts works only if the followers leave these
-        // drains to the leader.
+        // drains to the leader. The exception is the leader's own node, because no agent starts such a drain of its own
+        // node (see asksForDrain).
         boolean isLeftToLeader = NodeFacts.isRemoteLeaderReporting(world)
                 && !world.docker().lastLeaderId().equals(Optional.of(node.id()));
         // Restarting Docker on this manager also restarts its gossip, which could isolate the node again. So this
@@ -96,7 +97,8 @@ final class RestartHold {
 
     /**
      * Returns whether a restart of Docker could reconnect the node. A manager's request is checked against the gossip.
-     * A worker's request has to be trusted, because only the worker can detect that it has dropped itself.
+     * A worker's request has to be trusted, because only the worker can detect that its daemon has removed itself from
+     * the gossip (see {@code Gossip.hasDroppedItself}).
      */
     private static boolean restartWouldHelp(SwarmNode node, World world) {
         return (!node.isManagerByRole() || world.gossip().membershipOf(node) == Gossip.Membership.MISSING)

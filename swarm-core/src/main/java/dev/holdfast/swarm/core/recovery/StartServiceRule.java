@@ -78,6 +78,7 @@ public final class StartServiceRule implements Rule {
      * connects to them.
      */
     public static List<SwarmService> findUnbound(World world) {
+        // Despite its name, this query also checks the DNS names of the services.
         List<String> names = world.result(new Query.CheckStandaloneContainers()).orElse(List.of()).stream()
                 .filter(check -> check.kind() == CheckResult.Kind.SERVICE_NAME)
                 .flatMap(check -> check.service().stream())

@@ -23,7 +23,8 @@ import java.util.Set;
 
 /**
  * Removes the pins of services that are running again. Every manager applies this rule, because the host
- * that added a pin may be gone.
+ * that added a pin may be gone. A pin is a temporary placement constraint that keeps a service on the host with its
+ * data; see {@link PinRule}.
  */
 public final class UnpinRule implements Rule {
 

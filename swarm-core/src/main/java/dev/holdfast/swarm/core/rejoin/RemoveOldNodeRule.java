@@ -49,6 +49,7 @@ public final class RemoveOldNodeRule implements Rule {
         if (Readmission.rejoiningNodeIds(world).isEmpty()) {
             return List.of();
         }
+        // Before a demotion, RejoinRule.planBeforeLeave needs the services to decide whether the host may leave.
         return List.of(new PollRequest(new Query.ListServices(), SETTLE_TIME));
     }
 

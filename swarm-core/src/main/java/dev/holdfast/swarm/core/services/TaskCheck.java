@@ -21,6 +21,9 @@ import java.util.stream.Stream;
  * Checks for {@link ServiceHealth} whether each service is running its desired number of tasks, and explains a
  * shortfall. Unlike the replica count of {@code docker service ls}, the check accepts completed and periodic tasks, and
  * detects crash loops. It derives one of three results from a {@link TaskSummary}: good, not known yet, or failed.
+ *
+ * <p>The class also finds the nodes on which Docker's iptables chains are missing, because the errors of failed tasks
+ * reveal that fault ({@link #checkFirewallChains}).
  */
 public final class TaskCheck {
     /** Older errors are shown with their age in hours. */

@@ -67,7 +67,7 @@ public record LoadBalancerGossip(Map<String, String> gossipNames, Set<String> st
 
     /**
      * Returns whether the gossip has restarted since the given operation. Returns empty if no load balancer is old
-     * enough to tell.
+     * enough to tell. {@code Outcomes} uses this to infer whether a forced recovery with an unknown result took effect.
      */
     Optional<Boolean> hasRestarted(Overlay overlay, ActionHistory.Entry since) {
         return overlay.balancers().stream()

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * </ul>
  *
  * @param ports the latest outcome of each probed port
- * @param failures the ports that have failed recently
+ * @param failures the current series of failed probes of each port that has failed recently
  * @param at the time of the reconciliation round that computed this value
  */
 public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortFailures> failures, Timestamp at) {
