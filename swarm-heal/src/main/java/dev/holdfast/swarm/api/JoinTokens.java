@@ -32,6 +32,8 @@ public record JoinTokens(Secret worker, Secret manager) {
 
     /** Creates the signed reply that grants a readmission. */
     public PeerReply.Admitted createAdmission(String nodeId, boolean asManager, List<Endpoint> managers) {
+        // The HMAC also covers the token for the granted role. A valid reply thus tells the requester that its saved
+        // copy of that token is still current, even if it is the worker token.
         return new PeerReply.Admitted(
                 asManager,
                 managers,

@@ -89,8 +89,8 @@ public interface SwarmAdministration {
     ApiReply<String> pause(String nodeId);
 
     /**
-     * Makes Raft write a snapshot. An interrupted call must be retried, because it may have left the snapshot
-     * interval at 1.
+     * Makes Raft write a snapshot, by briefly setting the Swarm's snapshot interval to 1. An interrupted call must be
+     * retried, because it may not have restored the interval.
      */
     @Mutating
     ApiReply<String> triggerRaftSnapshot();

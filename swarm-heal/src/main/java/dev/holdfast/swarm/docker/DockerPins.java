@@ -73,6 +73,7 @@ final class DockerPins {
         if (spec.at("/TaskTemplate/Placement/Constraints") instanceof ArrayNode constraints) {
             List<String> expressions =
                     constraints.valueStream().map(JsonNode::asText).toList();
+            // If an operator has already removed the constraint, the index is -1, which ArrayNode.remove ignores.
             constraints.remove(expressions.lastIndexOf(constraint));
             if (constraints.isEmpty()) {
                 spec.withObject("/TaskTemplate/Placement").remove("Constraints");

@@ -70,7 +70,10 @@ public final class DockerWriteCheck {
                 : Optional.empty();
     }
 
-    /** Returns whether Docker reports that this host is not a Swarm node, in which case Holdfast changes nothing. */
+    /**
+     * Returns whether Docker reports that this host is not a Swarm node. Holdfast changes nothing on such a host, so
+     * {@code holdfast doctor} does not report rejections there.
+     */
     public boolean isOutsideSwarm() {
         return api.get("/info", JsonNode.class) instanceof ApiReply.Ok<JsonNode>(JsonNode info)
                 && DockerJson.text(info.path("Swarm"), "LocalNodeState").equals("inactive");

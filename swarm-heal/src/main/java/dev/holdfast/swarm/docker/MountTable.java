@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 
 /**
  * Determines from the mount table whether a path on this host is on shared storage, such as NFS. It never
- * accesses shared storage, because a dead server would block the caller.
+ * accesses shared storage, because a dead server would block the caller. {@link OwnContainer} also uses the table, to
+ * find out whether a path in the agent's container is on a volume.
  *
  * @param types the file system type of each mount point
  */

@@ -38,6 +38,7 @@ final class OverlayNetworks {
                 PATH,
                 JsonNode.class,
                 network -> new OverlayNetwork(
+                        // The inner call reads the field, and the outer one limits its length.
                         text(text(network, "Name")),
                         network.path("Ingress").asBoolean(),
                         network.path("IPAM").findValuesAsText("Subnet").stream()

@@ -69,7 +69,12 @@ final class SharedVolumes {
 
     private SharedVolumes() {}
 
-    /** Returns the overlaps on this host, each with the time at which the newer container started. */
+    /**
+     * Returns the overlaps on this host, each with the time at which the newer container started.
+     *
+     * @param since a slot whose newest container is older than this is skipped, unless several of its containers are
+     *     running. The result can still include overlaps from before this time
+     */
     static ApiReply<Map<SharedVolume, Instant>> find(DockerApi api, Instant since) {
         MountClassifier mounts = MountClassifier.ofThisHost(api);
         return api.list(NEWEST_TASKS, Container.class, container -> toListedContainer(container, mounts))

@@ -52,7 +52,10 @@ public final class DefaultGateway {
                 : ipv4Default(ProcNet.read("route"));
     }
 
-    /** Returns the next hops of all IPv4 routes. */
+    /**
+     * Returns the next hops of all IPv4 routes, not only of the default route. ARP probes use them to recognize a
+     * router that replies for other addresses (proxy ARP).
+     */
     public static List<InetAddress> ipv4Routers() {
         return ipv4Routes(ProcNet.read("route"))
                 .flatMap(row -> ipv4Route(row).stream())

@@ -76,6 +76,7 @@ public final class ProcNet {
         int namesToValues = fields.lastIndexOf("Icmp:") - fields.indexOf("Icmp:");
         int ipv4Index = fields.indexOf("InDestUnreachs") + namesToValues;
         int ipv6Index = fields.indexOf("Icmp6InDestUnreachs") + 1;
+        // A missing counter, for example with IPv6 turned off, yields field 0, which is a name and never changes.
         return fields.get(Math.max(0, ipv4Index)) + " " + fields.get(ipv6Index);
     }
 }

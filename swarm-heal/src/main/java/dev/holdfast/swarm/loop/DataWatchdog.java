@@ -77,6 +77,7 @@ public record DataWatchdog(
                 clock.sleep(POLL_INTERVAL.toNanos());
                 continue;
             }
+            // The delay counts from the first poll that gets here. Later polls keep that earlier time.
             pauseAt = Timestamp.earlier(pauseAt, clock.timestamp().plus(PAUSE_DELAY));
             clock.sleep(AGENT_HEAD_START.toNanos());
             pinned = pinned || applyMissingPins(pins, snapshot);
@@ -89,6 +90,7 @@ public record DataWatchdog(
         if (!(Sensors.workload(services) instanceof ApiReply.Ok<Workload>(Workload workload))) {
             return false;
         }
+        // This node is the only Raft member now, so a node without a manager entry is any other node.
         List<SwarmNode> unguarded = snapshot.nodes().stream()
                 .filter(node -> node.manager().isEmpty() && node.isActive() && !node.isCordoned())
                 .filter(Writers.of(workload)::existOn)
@@ -96,7 +98,8 @@ public record DataWatchdog(
         if (clock.timestamp().isBefore(pauseAt)) {
             return unguarded.isEmpty();
         }
-        // Swarm may mark a manager that the recovery has removed from Raft as Down even after it has returned.
+        // A manager that the recovery has removed from Raft counts as absent even if it is ready, because Swarm may
+        // mark it Down even after it has returned.
         List<SwarmNode> absent = unguarded.stream()
                 .filter(node -> !node.isReady() || node.isOutsideRaft())
                 .toList();

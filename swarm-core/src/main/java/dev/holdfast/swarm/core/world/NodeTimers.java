@@ -54,6 +54,10 @@ public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, T
             Predicate<Function<SwarmNode, ?>> same = property ->
                     previous != null && property.apply(previous.node()).equals(property.apply(node));
             sameMembers &= same.test(SwarmNode::membership);
+            // The availability is only the operator's choice, so Holdfast's own pause or drain is compared as well.
+            boolean sameAvailability = same.test(SwarmNode::availability)
+                    && same.test(SwarmNode::isCordoned)
+                    && same.test(SwarmNode::isDrainedByHoldfast);
             next.put(
                     node.id(),
                     new NodeTimer(
@@ -61,11 +65,7 @@ public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, T
                             same.test(SwarmNode::isHealthy) ? healthSince(node) : now,
                             same.test(SwarmNode::membership) ? membershipSince(node) : now,
                             same.test(SwarmNode::state) ? stateSince(node) : now,
-                            same.test(SwarmNode::availability)
-                                            && same.test(SwarmNode::isCordoned)
-                                            && same.test(SwarmNode::isDrainedByHoldfast)
-                                    ? since(node, NodeTimer::availabilitySince)
-                                    : now));
+                            sameAvailability ? since(node, NodeTimer::availabilitySince) : now));
         }
         return new NodeTimers(
                 Collections.unmodifiableMap(next),

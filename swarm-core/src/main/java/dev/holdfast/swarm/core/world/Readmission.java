@@ -25,6 +25,7 @@ public final class Readmission {
         return ids;
     }
 
+    /** Returns the ids of all nodes whose agents request readmission, whether or not they may rejoin. */
     static Set<String> requestingNodeIds(World world) {
         Set<String> ids = new TreeSet<>();
         for (Timed<Observation.PeerRequested> received :

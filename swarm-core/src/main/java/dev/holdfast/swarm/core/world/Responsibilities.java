@@ -43,7 +43,10 @@ public record Responsibilities(Optional<Timestamp> masterSince, List<Timed<Obser
                 .toList();
     }
 
-    /** Returns the requests with {@code latest} replacing the same agent's earlier request of that type. */
+    /**
+     * Returns the requests with {@code latest} replacing the same agent's earlier request of that type. If there is
+     * none to replace and the list is full, {@code latest} is dropped.
+     */
     private List<Timed<Observation.PeerRequested>> requestsWith(Observation.PeerRequested latest, Timestamp now) {
         Timestamp firstRequestedAt = peerRequests.stream()
                 .filter(earlier -> earlier.value().equals(latest))
