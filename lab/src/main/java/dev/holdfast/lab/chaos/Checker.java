@@ -34,8 +34,8 @@ final class Checker {
     static final Duration RECOVERY_LIMIT = Duration.ofMinutes(5);
 
     /**
-     * How long after a store has started its writes are read back. PostgreSQL takes up to a minute to notice that a
-     * second server has removed its lock file, and only then loses writes.
+     * How long to wait after a store has started before reading its writes back. PostgreSQL takes up to a minute to
+     * notice that a second server has removed its lock file, and only then loses writes.
      */
     private static final Duration READ_BACK_DELAY = Duration.ofSeconds(90);
 
@@ -194,7 +194,7 @@ final class Checker {
                 harm.add(store.service() + " found its volume locked by another container");
             }
             try {
-                int lost = written.count(STABLE, addresses).lost();
+                int lost = written.count(/* limit= */ STABLE, addresses).lost();
                 if (lost > 0) {
                     harm.add(store.service() + " lost " + lost + " acknowledged writes");
                 }
@@ -224,7 +224,10 @@ final class Checker {
         return faults;
     }
 
-    /** Sends one request per proxy, because the ingress mesh balances round-robin, and may still list a dead one. */
+    /**
+     * Sends as many requests as there are hosts. The catalog is behind a proxy with one task per host, and the ingress
+     * mesh, which balances round-robin, may still list a dead task.
+     */
     private boolean servesCatalog(Host host) {
         return engines.stream()
                 .noneMatch(_ ->

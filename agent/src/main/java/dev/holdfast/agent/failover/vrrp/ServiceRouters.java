@@ -33,7 +33,9 @@ public final class ServiceRouters {
      */
     private static final int MISSED_ADVERTS = 15;
     /**
-     * The kernel expires an address that is not renewed. The lifetime must exceed the other hosts' failover timeout.
+     * The kernel removes an address that the MASTER has not renewed for this long. This is the failover timeout rounded
+     * up, so that a hung MASTER loses the VIP at about the time when another host takes it. With the slower timing of a
+     * lossy link, it loses the VIP earlier than that.
      */
     private static final Duration ADDRESS_LIFETIME = Duration.ofSeconds(4);
 

@@ -21,7 +21,7 @@ import java.util.Set;
  */
 public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kind) {
 
-    /** Whether a pin can protect the service, and if not, why. Only {@link #PINNABLE} services get a pin. */
+    /** Whether a pin can protect the service, and if not, why. A recovery pins only {@link #PINNABLE} services. */
     public enum Kind {
         PINNABLE("is not pinned to its data"),
         SEVERAL_DATA_HOSTS("has replicas with their own data on several hosts"),
@@ -58,7 +58,8 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
     private static boolean isAtRisk(TaskMap.Service service, TaskMap taskMap) {
         SwarmService spec = service.spec();
         List<String> dataHosts = taskMap.dataNodesOf(service).current();
-        // Global services and jobs have no replicas. The tasks of a global service never move.
+        // Global services and Swarm's job modes have no replicas, and the tasks of a global service never move. A cron
+        // job or periodic job is different: it is an ordinary replicated service whose tasks exit.
         boolean hasMovableReplicas = spec.replicas() > 0;
         boolean hasNeverRun = dataHosts.isEmpty();
         if (!spec.localData() || !hasMovableReplicas || spec.isPinned() || hasNeverRun) {
@@ -94,7 +95,7 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
         return !dataHosts.contains(taskMap.hostOf(node)) || replicasMaySwapHosts;
     }
 
-    /** Returns whether each eligible node has its one allowed replica, so that no replica can move. */
+    /** Returns whether each active, allowed node has its one allowed replica, so that no replica can move. */
     private static boolean fillsEveryNode(TaskMap.Service service, List<String> dataHosts, TaskMap taskMap) {
         return service.spec().template().onePerNode()
                 && taskMap.nodes().keySet().stream()
