@@ -70,9 +70,8 @@ public final class HookCounters {
      */
     void forgetRemovedPrograms(String subject, Path directory, List<Path> programs) {
         failing.keySet()
-                .removeIf(key -> key.subject().equals(subject)
-                        && key.belongsTo(directory)
-                        && !programs.contains(key.program()));
+                .removeIf(key ->
+                        key.subject().equals(subject) && key.belongsTo(directory) && !programs.contains(key.program()));
     }
 
     /**

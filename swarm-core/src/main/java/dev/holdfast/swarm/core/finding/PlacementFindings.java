@@ -49,7 +49,8 @@ final class PlacementFindings {
                 findings.add(isJob(service.spec(), world) ? moved.asNote() : moved);
             }
 
-            // isWaitingForHost() uses the saved task map, in which a node is down as soon as it is not ready. The second
+            // isWaitingForHost() uses the saved task map, in which a node is down as soon as it is not ready. The
+            // second
             // test prevents a false alarm about a node that only counts as down because of an election.
             if (isWaitingForHost(service, taskMap)
                     && !availableHosts.containsAll(dataHosts.current())
