@@ -11,6 +11,7 @@ import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.Presence;
+import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.finding.Advice;
@@ -174,14 +175,17 @@ final class MessageComposer {
         unsent.stream().map(Problem::cause).distinct().limit(MAX_ITEMS).forEach(cause -> lines.addAll(actions(cause)));
     }
 
-    /** States the impact of a lost host on a cluster whose Swarm, if it has one, still has a leader. */
+    /** States the impact of a lost host on a cluster whose Swarm, if it has one, has not lost its quorum. */
     private String describeImpactOfLoss(Finding lost, boolean hostIsDown) {
         if (!hostIsDown) {
             return "Until its agent responds, " + lost.subject() + " may be unable to take over a VIP.";
         }
         String hosts = Presence.names(report.presence().down());
-        if (!report.presence().hasLeader()) {
-            return "In the meantime, " + hosts + " cannot take over a VIP.";
+        // If the lost host was the leader, the remaining managers may still be electing a new one.
+        boolean canElectLeader = report.presence().views().anyMatch(SwarmReport::isManager)
+                && !report.presence().isMajorityMissing();
+        if (!report.presence().hasLeader() && !canElectLeader) {
+            return "There are fewer hosts to fail over to until " + hosts + " can be reached again.";
         }
         return "Any tasks that ran on " + hosts + " are unavailable until Swarm restarts them."
                 + (report.has(FindingCode.NO_FAULT_TOLERANCE)

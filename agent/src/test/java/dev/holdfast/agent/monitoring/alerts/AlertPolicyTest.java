@@ -361,7 +361,7 @@ class AlertPolicyTest {
         assertThat(cluster.recover())
                 .extracting(AlertMessage::text)
                 .containsExactly(
-                        "b cannot reach a. 10.0.0.70 failed over to b in 3.6 s.\nIn the meantime, a cannot take over a VIP.\nAction: Check that a is up and reachable, and that Holdfast is running there.",
+                        "b cannot reach a. 10.0.0.70 failed over to b in 3.6 s.\nThere are fewer hosts to fail over to until a can be reached again.\nAction: Check that a is up and reachable, and that Holdfast is running there.",
                         "a is reachable again after 10 min 5 s.");
     }
 
@@ -374,7 +374,7 @@ class AlertPolicyTest {
 
         assertThat(cluster.recover().get(2).text())
                 .isEqualTo(
-                        "a cannot reach c.\nIn the meantime, c cannot take over a VIP.\nAction: Check that c is up and reachable, and that Holdfast is running there.");
+                        "a cannot reach c.\nThere are fewer hosts to fail over to until c can be reached again.\nAction: Check that c is up and reachable, and that Holdfast is running there.");
     }
 
     @Test

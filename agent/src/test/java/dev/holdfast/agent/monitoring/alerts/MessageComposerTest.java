@@ -126,6 +126,22 @@ class MessageComposerTest {
     }
 
     @Test
+    void warnsAboutTasksOfLostLeaderDuringElection() {
+        AlertMessage message = compose("""
+                {"agents": [
+                  {"address": "this host", "status": {"node": "c", "swarm": {
+                    "enabled": true, "state": "ELECTING", "policy": "guarded",
+                    "managers": [{"hostname": "a"}, {"hostname": "b"}, {"hostname": "c"}]}}},
+                  {"address": "b", "status": {"node": "b", "swarm": {"enabled": true, "state": "ELECTING"}}},
+                  {"address": "a", "node": "a"}]}""");
+
+        assertThat(message.text()).isEqualTo("""
+                c cannot reach a.
+                Any tasks that ran on a are unavailable until Swarm restarts them.
+                Action: Check that a is up and reachable, and that Holdfast is running there.""");
+    }
+
+    @Test
     void advisesEndingMaintenanceOnLastHostAndPromisesNoRepair() {
         AlertMessage message = compose("""
                 {"agents": [
@@ -136,7 +152,7 @@ class MessageComposerTest {
 
         assertThat(message.text()).isEqualTo("""
                 c cannot reach a.
-                In the meantime, a cannot take over a VIP.
+                There are fewer hosts to fail over to until a can be reached again.
                 Action: Run sudo holdfast maintenance off on one of the hosts to bring it back into service.
                 Action: Check that a is up and reachable, and that Holdfast is running there.""");
     }
