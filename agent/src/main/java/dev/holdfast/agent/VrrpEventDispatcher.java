@@ -111,11 +111,15 @@ final class VrrpEventDispatcher implements EngineListener {
         if (ServiceRouters.isServiceRouter(instance) && reason == TransitionReason.TRACKER_FAILED) {
             return List.of("the service is not ready on that host");
         }
+        if (reason == TransitionReason.HANDED_OVER) {
+            // A failing check causes no handover, so any other handover was requested by an operator.
+            return trackers.isOutdone(instance) ? List.of("another host was better able to serve clients") : List.of();
+        }
         return trackers.effectsOn(instance).stream()
                 .filter(VrrpEventDispatcher::isFailing)
                 .map(TrackerEffect::tracker)
-                .map(tracker ->
-                        "the check " + tracker.name() + " is failing" + TextFormat.parenthesized(tracker.detail()))
+                .map(tracker -> "the health check \"" + tracker.name() + "\" is failing"
+                        + TextFormat.parenthesized(tracker.detail()))
                 .toList();
     }
 

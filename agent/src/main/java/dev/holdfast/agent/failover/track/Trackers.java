@@ -213,9 +213,14 @@ public final class Trackers implements AutoCloseable {
         return readings;
     }
 
+    /** Returns whether another host would serve the instance's VIPs better. */
+    public synchronized boolean isOutdone(String instance) {
+        return fitness.get(instance) == AddressTracking.Fitness.OUTDONE;
+    }
+
     /** Returns a synthetic tracker with the maximum penalty if another host would serve the instance's VIPs better. */
     private Optional<TrackerEffect> servicePenalty(InstanceConfig instance) {
-        if (fitness.get(instance.name()) != AddressTracking.Fitness.OUTDONE) {
+        if (!isOutdone(instance.name())) {
             return Optional.empty();
         }
         TrackerStatus status = new TrackerStatus(

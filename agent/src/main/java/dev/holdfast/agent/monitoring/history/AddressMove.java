@@ -136,7 +136,7 @@ public record AddressMove(
         return switch (reason) {
             case STOPPED -> Optional.empty();
             case HIGHER_PRIORITY, HIGHER_ADDRESS -> failures;
-            case HANDED_OVER -> Optional.of("a handover was requested");
+            case HANDED_OVER -> Optional.of(failures.orElse("a handover was requested"));
             default -> Optional.of(failures.orElse(reason.text()));
         };
     }
