@@ -265,6 +265,7 @@ final class OperationEvents {
             case Operation.Unpin unpin -> Optional.of("unpinned " + describePins(unpin.pins(), " from "));
             case Operation.Drain _, Operation.Pause _ ->
                 Optional.of((operation instanceof Operation.Drain ? "drained " : "paused ")
+                        + (operation.nodeIds().size() == 1 ? "the node " : "the nodes ")
                         + TextFormat.joinWithAnd(operation.nodeIds().stream()
                                 .map(world.persistentState().taskMap()::hostOf)
                                 .sorted()

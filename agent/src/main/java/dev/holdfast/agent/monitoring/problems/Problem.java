@@ -16,7 +16,7 @@ import java.util.Optional;
  * @param present whether the latest report contains the finding. If not, the problem is ending or cannot be measured
  * @param goneSince when a report first confirmed that the problem was gone
  * @param relapse whether the problem has come back shortly after it was resolved
- * @param continuous whether the problem has been present without a gap, as far as this agent could see. Otherwise its
+ * @param continuous whether this agent saw the problem begin, and has seen it without a gap since. Otherwise its
  *     duration is unknown
  * @param outage whether this tracks a service's total outage. An outage is tracked separately from the service's
  *     general problem, so that it causes a new alert even if the service was already degraded

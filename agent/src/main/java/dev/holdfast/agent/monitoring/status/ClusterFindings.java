@@ -176,7 +176,7 @@ public final class ClusterFindings {
                             code,
                             host,
                             host + " is offline and expected back",
-                            "Its agent was stopped cleanly, for example for a reboot or an upgrade, or it has just joined.",
+                            "Its agent was stopped cleanly, as during a reboot or an upgrade, or it has just joined.",
                             List.of())
                     .asNote());
         } else if (agent.isUnreachableBecause(UnreachableReason.SLOW)) {

@@ -50,8 +50,7 @@ final class PlacementFindings {
             }
 
             // isWaitingForHost() uses the saved task map, in which a node is down as soon as it is not ready. The
-            // second
-            // test prevents a false alarm about a node that only counts as down because of an election.
+            // second test prevents a false alarm about a node that only counts as down because of an election.
             if (isWaitingForHost(service, taskMap)
                     && !availableHosts.containsAll(dataHosts.current())
                     && !isBetweenRuns(service.spec(), world)) {

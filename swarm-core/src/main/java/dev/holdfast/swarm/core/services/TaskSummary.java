@@ -110,6 +110,6 @@ record TaskSummary(
             return "the tasks of " + service + " keep failing";
         }
         return service + " has " + running + "/" + desired + " replicas running"
-                + (crashLooping ? ", and its tasks keep exiting" : "");
+                + (crashLooping ? ", and its tasks keep failing" : "");
     }
 }

@@ -143,7 +143,7 @@ class TaskCheckTest {
         addTask(SHUTDOWN, FAILED, secondsAgo(10), "exit 2");
         addTask(RUNNING, RUNNING, secondsAgo(1));
         assertThat(checkWithReplicas(1))
-                .containsExactly("bad: web has 1/1 replicas running, and its tasks keep exiting (last error: exit 2)");
+                .containsExactly("bad: web has 1/1 replicas running, and its tasks keep failing (last error: exit 2)");
     }
 
     @Test
@@ -209,7 +209,7 @@ class TaskCheckTest {
         assertThat(checkWithReplicas(1)).containsExactly("unknown: web has 0/1 replicas running");
         addTask(SHUTDOWN, COMPLETE, secondsAgo(15));
         assertThat(checkWithReplicas(1))
-                .containsExactly("bad: web has 0/1 replicas running, and its tasks keep exiting");
+                .containsExactly("bad: web has 0/1 replicas running, and its tasks keep failing");
     }
 
     @Test
