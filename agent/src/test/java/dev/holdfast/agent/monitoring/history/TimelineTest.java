@@ -123,6 +123,14 @@ class TimelineTest {
     }
 
     @Test
+    void explainsAutomaticHandover() {
+        takeOnB(TransitionReason.MASTER_RESIGNED);
+        releaseOnA(TransitionReason.HANDED_OVER, Duration.ZERO, "b serves better");
+
+        assertHistory("a released 10.0.0.70. Reason: b serves better.", "a handed 10.0.0.70 over to b.");
+    }
+
+    @Test
     void showsFailedCheckBeforeTakeOver() {
         takeOnB(TransitionReason.MASTER_RESIGNED);
         releaseOnA(TransitionReason.TRACKER_FAILED, Duration.ZERO, "nginx");
