@@ -12,7 +12,7 @@
   <name>Holdfast: the agent</name>
 
   <properties>
-    <!-- No other module builds at the same time, and half of these tests spend their time waiting. -->
+    <!-- Half of these tests spend their time waiting. -->
     <holdfast.tests.jvms>3</holdfast.tests.jvms>
   </properties>
 

@@ -112,7 +112,7 @@ final class VrrpEventDispatcher implements EngineListener {
             return List.of("the service is not ready on that host");
         }
         if (reason == TransitionReason.HANDED_OVER) {
-            // A failing check causes no handover, so any other handover was requested by an operator.
+            // A failing check causes no handover, so it is left out. The trackers do not know about service routers.
             return trackers.isOutdone(instance) ? List.of("another host was better able to serve clients") : List.of();
         }
         return trackers.effectsOn(instance).stream()
