@@ -9,7 +9,7 @@
     <version>1.0.0-rc.1</version>
   </parent>
   <artifactId>agent</artifactId>
-  <name>Holdfast: the agent</name>
+  <name>Holdfast: agent</name>
 
   <properties>
     <!-- Half of these tests spend their time waiting. -->

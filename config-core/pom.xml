@@ -9,7 +9,7 @@
     <version>1.0.0-rc.1</version>
   </parent>
   <artifactId>config-core</artifactId>
-  <name>Holdfast: the configuration and its HOCON loader</name>
+  <name>Holdfast: configuration</name>
 
   <dependencies>
     <dependency>

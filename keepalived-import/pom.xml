@@ -9,7 +9,7 @@
     <version>1.0.0-rc.1</version>
   </parent>
   <artifactId>keepalived-import</artifactId>
-  <name>Holdfast: the keepalived.conf converter</name>
+  <name>Holdfast: keepalived.conf converter</name>
 
   <dependencies>
     <dependency>

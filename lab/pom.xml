@@ -9,7 +9,7 @@
     <version>1.0.0-rc.1</version>
   </parent>
   <artifactId>lab</artifactId>
-  <name>Holdfast: test hosts in network namespaces</name>
+  <name>Holdfast: end-to-end test lab</name>
 
   <dependencies>
     <dependency>

@@ -9,7 +9,7 @@
     <version>1.0.0-rc.1</version>
   </parent>
   <artifactId>peer-channel</artifactId>
-  <name>Holdfast: the channel between agents</name>
+  <name>Holdfast: peer channel</name>
 
   <dependencies>
     <dependency>

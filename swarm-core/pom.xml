@@ -9,7 +9,7 @@
     <version>1.0.0-rc.1</version>
   </parent>
   <artifactId>swarm-core</artifactId>
-  <name>Holdfast: what healing decides, pure</name>
+  <name>Holdfast: Swarm self-healing policy</name>
 
   <dependencies>
     <dependency>

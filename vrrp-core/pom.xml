@@ -9,7 +9,7 @@
     <version>1.0.0-rc.1</version>
   </parent>
   <artifactId>vrrp-core</artifactId>
-  <name>Holdfast: the VRRP protocol, pure</name>
+  <name>Holdfast: VRRP protocol</name>
 
   <properties>
     <!-- The simulations run long enough to benefit from the optimizing JIT compiler. -->

@@ -9,7 +9,7 @@
     <version>1.0.0-rc.1</version>
   </parent>
   <artifactId>vrrp-engine</artifactId>
-  <name>Holdfast: VRRP on a Linux host</name>
+  <name>Holdfast: VRRP engine for Linux</name>
 
   <dependencies>
     <dependency>
