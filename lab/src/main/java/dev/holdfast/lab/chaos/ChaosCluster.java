@@ -250,11 +250,14 @@ final class ChaosCluster {
     /** Returns the operations that the agents on these hosts have begun since the given time. */
     List<JournalEntry> operationsSince(Instant since, List<String> names) {
         return names.stream()
-                .map(this::host)
-                .map(host -> host.readStateFile(Journal.FILE + ".1") + "\n" + host.readStateFile(Journal.FILE))
-                .flatMap(journal -> JournalEntry.parse(journal).stream())
+                .flatMap(name -> JournalEntry.parse(readJournal(name)).stream())
                 .filter(entry -> entry.begun().isAfter(since))
                 .toList();
+    }
+
+    /** Returns the journal of the agent on this host, including the rotated part. */
+    String readJournal(String name) {
+        return host(name).readStateFile(Journal.FILE + ".1") + "\n" + host(name).readStateFile(Journal.FILE);
     }
 
     /** Adds a line to the client's {@code chaos.log}. */

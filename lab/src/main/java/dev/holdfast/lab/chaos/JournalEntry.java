@@ -35,6 +35,15 @@ record JournalEntry(Instant begun, String action, String reason, String result) 
         return List.copyOf(entriesById.values());
     }
 
+    /** Returns whether the journal has a decision with this reason that was made after the given time. */
+    static boolean hasDecision(String journal, String reason, Instant since) {
+        return journal.lines()
+                .map(JournalEntry::parseLine)
+                .filter(line ->
+                        line.has("decision") && line.path("reason").asText().equals(reason))
+                .anyMatch(line -> Instant.parse(line.path("at").asText()).isAfter(since));
+    }
+
     private static JsonNode parseLine(String line) {
         try {
             return JSON.readTree(line);

@@ -8,6 +8,7 @@ import dev.holdfast.lab.WebPages;
 import dev.holdfast.lab.chaos.Step.Verb;
 import dev.holdfast.lab.shop.FailoverTool;
 import dev.holdfast.lab.shop.Shop;
+import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,6 +31,9 @@ final class Nemesis {
 
     /** A failover only takes a few seconds. The rest is a margin for a busy machine. */
     private static final Duration FAILOVER_LIMIT = Duration.ofSeconds(30);
+
+    /** How long a host waits after three consecutive forced recoveries before it begins another. */
+    private static final Duration COOLDOWN = Duration.ofMinutes(10);
 
     private final ChaosCluster cluster;
     private final Checker checker;
@@ -184,13 +188,25 @@ final class Nemesis {
         // Only Holdfast has a journal that shows the forced recovery. For other tools, this just waits for a while.
         boolean expected = cluster.testbed.tool() == FailoverTool.HOLDFAST;
         Duration limit = expected ? Checker.RECOVERY_LIMIT : UNTIL_LIMIT;
-        await("force", limit, () -> findBegin("force", hosts).isPresent());
+        BooleanSupplier hasBegun = () -> findBegin("force", hosts).isPresent();
+        // Episodes follow each other so closely that they can trigger the cooldown. The recovery must then begin when
+        // the cooldown ends.
+        if (!await("force", limit, hasBegun) && expected && hasEnteredCooldown(hosts)) {
+            await("force after the cooldown", COOLDOWN, hasBegun);
+            limit = limit.plus(COOLDOWN);
+        }
         Optional<Instant> begin = findBegin("force", hosts);
         if (begin.isPresent()) {
             forceDelays.add(lastFault.until(begin.get()));
         } else if (expected) {
             failures.add("no forced recovery began within %d s".formatted(limit.toSeconds()));
         }
+    }
+
+    private boolean hasEnteredCooldown(List<String> hosts) {
+        return running(hosts).stream()
+                .map(cluster::readJournal)
+                .anyMatch(journal -> JournalEntry.hasDecision(journal, Reason.COOLDOWN.label(), lastFault));
     }
 
     /** Returns whether the condition came true in time. */
