@@ -39,9 +39,13 @@ final class ClusterRestart {
             Map<String, LogEntry> uncleanStarts,
             Presence presence,
             long now) {
+        // An agent that has not reported yet may have been running throughout.
+        if (!presence.accountsForAllMembers()) {
+            return Optional.empty();
+        }
         List<String> hosts = presence.reports().map(HostReport::node).sorted().toList();
         // The responding hosts must be the majority, and each of them must have restarted after an unclean shutdown.
-        if (hosts.isEmpty() || presence.isMinority() || !uncleanStarts.keySet().containsAll(hosts)) {
+        if (presence.isMinority() || !uncleanStarts.keySet().containsAll(hosts)) {
             return Optional.empty();
         }
         List<LogEntry> starts = uncleanStarts.values().stream()
@@ -60,8 +64,8 @@ final class ClusterRestart {
         // Check whether the restart has already been recorded, or whether some agent kept running throughout.
         boolean isRuledOut = entries.stream()
                 .filter(entry -> entry.logicalTime() > times.getMin())
-                .anyMatch(entry ->
-                        entry.event().kind() == Event.Kind.CLUSTER_RESTART || isFromEarlierRun(entry, uncleanStarts));
+                .anyMatch(entry -> entry.event().kind() == Event.Kind.CLUSTER_RESTART
+                        || isFromEarlierRun(entry, uncleanStarts, times.getMin()));
         if (isRuledOut) {
             return Optional.empty();
         }
@@ -82,13 +86,14 @@ final class ClusterRestart {
     }
 
     /**
-     * Returns whether the entry was written by an agent run that preceded its host's unclean start, or by a host
-     * without an unclean start. If such an entry is newer than the first host's restart, some agent is taken to have
-     * been running, so the hosts were never all down.
+     * Returns whether the entry was written by an agent run that preceded its host's unclean start, or by a host that
+     * has had no unclean start since {@code firstStart}. If such an entry is newer than the first host's restart, some
+     * agent is taken to have been running, so the hosts were never all down.
      */
-    private static boolean isFromEarlierRun(LogEntry entry, Map<String, LogEntry> uncleanStarts) {
+    private static boolean isFromEarlierRun(LogEntry entry, Map<String, LogEntry> uncleanStarts, long firstStart) {
         LogEntry start = uncleanStarts.get(entry.host());
         return start == null
+                || start.logicalTime() < firstStart
                 || (entry.logicalTime() < start.logicalTime() && !entry.runId().equals(start.runId()));
     }
 }

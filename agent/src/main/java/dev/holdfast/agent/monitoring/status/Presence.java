@@ -181,6 +181,21 @@ public record Presence(List<Agent> agents, Instant now) {
         return findHostWithLeader().isPresent();
     }
 
+    /**
+     * Returns whether every member has either delivered a report, is silent, or has never started. That is not so while
+     * an agent is slow or incompatible, or before this agent has loaded the member list.
+     */
+    public boolean accountsForAllMembers() {
+        long notStarted = agents.stream()
+                .filter(agent -> agent.isUnreachableBecause(UnreachableReason.NOT_STARTED))
+                .count();
+        long accountedFor = reports().count() + silent().count() + notStarted;
+        return self().status()
+                .map(HostReport::peers)
+                .filter(peers -> !peers.enabled() || (peers.configured() > 0 && accountedFor >= peers.configured()))
+                .isPresent();
+    }
+
     /** Returns whether the report of a host in service is missing, so that its problems are unknown. */
     public boolean lacksReports() {
         return agents.stream()

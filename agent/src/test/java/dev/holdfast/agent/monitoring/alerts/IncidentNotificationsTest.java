@@ -304,6 +304,45 @@ class IncidentNotificationsTest {
     }
 
     @Test
+    void doesNotReportARestartOfAllHostsBeforeThePeerChannelIsOpen() {
+        cube01.killAgent();
+        cube01.setOpeningChannel(true);
+        cube01.startAgent(false);
+        cluster.run(10);
+        cube01.setOpeningChannel(false);
+        cluster.run(200);
+
+        assertThat(cube01.events()).extracting(Event::kind).doesNotContain(Event.Kind.CLUSTER_RESTART);
+    }
+
+    @Test
+    void doesNotReportARestartOfAllHostsWhileTheOthersAreSlow() {
+        cube02.setSlow(true);
+        cube03.setSlow(true);
+        cluster.run(300);
+        cube01.killAgent();
+        cube01.startAgent(false);
+        cluster.run(200);
+
+        assertThat(cube01.events()).extracting(Event::kind).doesNotContain(Event.Kind.CLUSTER_RESTART);
+    }
+
+    @Test
+    void doesNotReportARestartOfAllHostsThatAnAgentSurvivedAfterAnEarlierCrash() {
+        cube03.killAgent();
+        cube03.startAgent(false);
+        cluster.run(300);
+        List.of(cube01, cube02).forEach(Host::losePower);
+        cluster.run(20);
+        List.of(cube01, cube02).forEach(Host::boot);
+        cluster.run(200);
+        cube03.losePower();
+        cluster.run(60);
+
+        assertThat(cube01.events()).extracting(Event::kind).doesNotContain(Event.Kind.CLUSTER_RESTART);
+    }
+
+    @Test
     void statesNoDurationForTwoOutagesInARow() {
         for (int secondsUp : List.of(20, 400)) {
             cube03.losePower();

@@ -218,6 +218,7 @@ public final class ScriptedCluster {
         private boolean outdone;
         private boolean slow;
         private boolean lacksMeasurement;
+        private boolean openingChannel;
 
         private Host(ScriptedSwarm.Node node) {
             this.node = node;
@@ -280,6 +281,11 @@ public final class ScriptedCluster {
         /** The heartbeats of a slow host arrive, but its status does not. */
         public void setSlow(boolean on) {
             slow = on;
+        }
+
+        /** Until its peer channel is open, a starting agent does not know the other members. */
+        void setOpeningChannel(boolean on) {
+            openingChannel = on;
         }
 
         /** Makes the host report that it does not know yet whether the services work. */
@@ -366,7 +372,7 @@ public final class ScriptedCluster {
         }
 
         private Stream<Host> others() {
-            return hosts.stream().filter(host -> !equals(host) && host.generation == 1);
+            return hosts.stream().filter(host -> !openingChannel && !equals(host) && host.generation == 1);
         }
 
         private boolean reaches(Host other) {
@@ -586,7 +592,14 @@ public final class ScriptedCluster {
                     new HookCounters.Totals(Map.of(), Map.of(), Map.of(), List.of()),
                     Optional.of(new HealerStatus(round, Map.of(), Map.of())),
                     new PeersStatus(
-                            true, "", world.peers().memberCount(), List.of(), Map.of(), Map.of(), Map.of(), false),
+                            true,
+                            "",
+                            openingChannel ? 0 : world.peers().memberCount(),
+                            List.of(),
+                            Map.of(),
+                            Map.of(),
+                            Map.of(),
+                            false),
                     new AlertStatus(List.of(RECEIVER), 0, 0, Map.of()),
                     List.of(),
                     plannedWork(),
