@@ -122,6 +122,24 @@ public final class SwarmFixtures {
     public static DockerReplies soleManager() {
         return hasLeader(/* count= */ 1, /* leader= */ 1);
     }
+
+    /** Like {@link #soleManager}, while Holdfast has paused m1. */
+    public static DockerReplies soleManagerPausedByHoldfast() {
+        Manager self = manager(1, /* leader= */ true);
+        SwarmNode node = new SwarmNode(
+                self.id(),
+                self.hostname(),
+                NodeRole.MANAGER,
+                Availability.ACTIVE,
+                NodeState.READY,
+                /* address= */ Optional.empty(),
+                /* version= */ 10,
+                Set.of(),
+                Optional.of(self),
+                new SwarmNode.Traits(Map.of("node.labels." + SwarmNode.PAUSED, "true"), Placements.Resources.ZERO));
+        return new DockerReplies(soleManager().info(), new ApiReply.Ok<>(List.of(node)));
+    }
+
     /** Returns the replies in a Swarm of {@code count} managers that has lost its quorum. */
     public static DockerReplies noLeader(int count) {
         return new DockerReplies(
@@ -171,19 +189,23 @@ public final class SwarmFixtures {
     }
 
     public static SwarmService statelessService(String name, int replicas, List<SwarmService.PublishedPort> ports) {
-        return service(name, replicas, ports, /* localData= */ false);
+        return service(name, new SwarmService.Mode.Replicated(replicas), ports, /* localData= */ false);
     }
 
     public static SwarmService serviceWithLocalData(String name) {
-        return service(name, /* replicas= */ 1, List.of(), /* localData= */ true);
+        return service(name, new SwarmService.Mode.Replicated(1), List.of(), /* localData= */ true);
+    }
+
+    public static SwarmService globalServiceWithLocalData(String name) {
+        return service(name, new SwarmService.Mode.Global(), List.of(), /* localData= */ true);
     }
 
     private static SwarmService service(
-            String name, int replicas, List<SwarmService.PublishedPort> ports, boolean localData) {
+            String name, SwarmService.Mode mode, List<SwarmService.PublishedPort> ports, boolean localData) {
         return new SwarmService(
                 /* id= */ name,
                 name,
-                new SwarmService.Mode.Replicated(replicas),
+                mode,
                 /* labels= */ Map.of(),
                 ports,
                 /* version= */ 1,

@@ -244,6 +244,7 @@ final class Executor {
         Plan cancellation =
                 new Plan.Refuse(Reason.STALE_EVIDENCE, "the Swarm's state kept changing during the final safety check");
         for (int attempt = 0; attempt < MAX_FINAL_CHECK_ATTEMPTS; attempt++) {
+            checkForMissedUpdate(rule, entry.act());
             World current = world.get();
             Plan plan = gate.decide(rule, current);
             if (plan instanceof Plan.Act act && act.isSameDecision(entry.act())) {
@@ -271,6 +272,21 @@ final class Executor {
             }
         }
         return cancellation;
+    }
+
+    /**
+     * Asks again whether the tasks of a node that is about to be activated are up to date, if the rule depends on that.
+     * A deploy can update a global service while the other queries run, and Docker cannot make a node update
+     * conditional on a service's version. So this has to be the last query before the activation.
+     */
+    private void checkForMissedUpdate(Rule rule, Plan.Act act) {
+        if (act.operation() instanceof Operation.Activate(String nodeId)) {
+            Query<?> query = new Query.ListUpToDateTasks(nodeId);
+            if (rule.pollRequests(world.get()).stream()
+                    .anyMatch(request -> request.query().equals(query))) {
+                queries.run(query);
+            }
+        }
     }
 
     /**

@@ -52,6 +52,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -513,6 +514,33 @@ class ReconcilerTest {
         }
         // Each of the two events causes one run, and the overlapping run is the third.
         assertThat(queryCount).hasValue(3);
+    }
+
+    /** Activating a node whose global service has missed an update would start the new task beside the old one. */
+    @ParameterizedTest
+    @CsvSource({"false, activate", "true, drain"})
+    void seesAServiceUpdateThatArrivesDuringTheFinalCheckOfAnActivation(boolean updated, String expectedChange) {
+        SwarmService db = SwarmFixtures.globalServiceWithLocalData("db");
+        SwarmTask task = SwarmFixtures.runningTask("db", /* onOverlay= */ false);
+        Set<String> upToDateTasks = new HashSet<>(Set.of(task.id()));
+        List<String> changes = new ArrayList<>();
+        fixture.stubs.put("listServices", _ -> new ApiReply.Ok<>(List.of(db)));
+        fixture.stubs.put("listTasks", _ -> new ApiReply.Ok<>(List.of(task)));
+        fixture.stubs.put("listUpToDateTasks", _ -> new ApiReply.Ok<>(Set.copyOf(upToDateTasks)));
+        fixture.stubs.put("setDrained", arguments -> {
+            changes.add((boolean) arguments[1] ? "drain" : "activate");
+            return new ApiReply.Ok<>("done");
+        });
+        fixture.dockerReplies = () -> {
+            if (updated && journalText().contains("\"activate\"")) {
+                upToDateTasks.clear();
+            }
+            return SwarmFixtures.soleManagerPausedByHoldfast();
+        };
+
+        fixture.runSeconds(60);
+
+        assertThat(changes).startsWith(expectedChange);
     }
 
     /** Adds a stateful service, which must be pinned to this host after a forced recovery. */
