@@ -110,9 +110,19 @@ public interface ServiceGateway {
     @Mutating
     ApiReply<String> stop(String containerId);
 
-    /** Starts a container that has stopped. */
+    /**
+     * Starts a container that has stopped. If Docker gives it an overlay IP address that Swarm has not reserved, the
+     * container is restarted immediately so that Swarm allocates one.
+     */
     @Mutating
     ApiReply<String> start(String containerId);
+
+    /**
+     * Makes Docker forget a stopped container's timed-out attempt to attach to an overlay network. The container stays
+     * stopped unless that network already exists on this host, in which case this is the same as {@link #start}.
+     */
+    @Mutating
+    ApiReply<String> clearAttachment(String containerId);
 
     /** Replaces every task of a service, like {@code docker service update --force}. Requires a leader. */
     @Mutating

@@ -89,7 +89,7 @@ final class DockerJson {
             entry(InspectContainerResponse.class, Set.of("Id", "Name", "State", "HostConfig", "NetworkSettings")),
             entry(HostConfig.class, Set.of("RestartPolicy")),
             entry(NetworkSettings.class, Set.of("Networks")),
-            entry(ContainerNetwork.class, Set.of("NetworkID", "EndpointID", "Aliases")));
+            entry(ContainerNetwork.class, Set.of("IPAMConfig", "NetworkID", "EndpointID", "Aliases")));
 
     /** The length at which names, error messages and other retained strings are truncated. */
     private static final int MAX_TEXT_LENGTH = 500;

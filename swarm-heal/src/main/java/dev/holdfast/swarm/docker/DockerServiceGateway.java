@@ -161,6 +161,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                         !"exited".equals(StandaloneContainers.state(container).getStatus()),
                         StandaloneContainers.startsWithDaemon(container),
                         StandaloneContainers.awaitsNetwork(container),
+                        StandaloneContainers.hasAttachTimedOut(container),
                         instant(StandaloneContainers.state(container).getStartedAt())));
     }
 
@@ -176,7 +177,12 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> start(String containerId) {
-        return api.command("POST", "/containers/" + containerId + "/start");
+        return StandaloneContainers.start(api, containerId);
+    }
+
+    @Override
+    public ApiReply<String> clearAttachment(String containerId) {
+        return StandaloneContainers.clearAttachment(api, containerId);
     }
 
     @Override

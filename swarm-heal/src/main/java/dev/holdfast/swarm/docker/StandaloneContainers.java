@@ -159,6 +159,69 @@ final class StandaloneContainers {
                 && ("unless-stopped".equals(policy) || (lostPower && startsWithDaemon(container)));
     }
 
+    /**
+     * Returns whether the container's last start failed because Swarm did not attach it to its only overlay network in
+     * time.
+     *
+     * <p>The daemon keeps its record of such an attempt, and mistakes it for a completed attachment when the container
+     * is started again ({@code Cluster.AttachNetwork} in Moby). It then picks an IP address itself instead of asking
+     * Swarm. That is usually the first address in the subnet, so it is likely to belong to a task or a service already.
+     *
+     * <p>A container with several overlay networks is left to {@link #start}. Docker attaches them in random order, so
+     * {@link #clearAttachment} could run into the same timeout on another network.
+     */
+    static boolean hasAttachTimedOut(InspectContainerResponse container) {
+        InspectContainerResponse.ContainerState state = state(container);
+        return "exited".equals(state.getStatus())
+                && text(state.getError()).contains("attaching to network failed")
+                && swarmNetworks(container).count() == 1;
+    }
+
+    /**
+     * Removes the record of a {@linkplain #hasAttachTimedOut timed-out attachment}. Docker has no API for that, but
+     * does it when a start fails because the network does not exist on this host yet ({@code findAndAttachNetwork} in
+     * Moby).
+     */
+    static ApiReply<String> clearAttachment(DockerApi api, String containerId) {
+        ApiReply<String> reply = start(api, containerId);
+        boolean lacksNetwork = reply instanceof ApiReply.Refused<String> refused
+                && refused.status() == HttpURLConnection.HTTP_NOT_FOUND;
+        return lacksNetwork ? new ApiReply.Ok<>("done") : reply.map(_ -> "the container has been started");
+    }
+
+    /**
+     * Starts a container, and restarts it if its overlay address did not come from Swarm. Stopping the container is
+     * the only other way to remove the record of a {@linkplain #hasAttachTimedOut timed-out attachment}.
+     */
+    static ApiReply<String> start(DockerApi api, String containerId) {
+        String path = "/containers/" + containerId;
+        return api.command("POST", path + "/start")
+                .flatMap(started -> api.get(path + "/json", InspectContainerResponse.class)
+                        .flatMap(container -> hasUnreservedAddress(api, container)
+                                ? api.command("POST", path + "/restart")
+                                : new ApiReply.Ok<>(started)));
+    }
+
+    /**
+     * Returns whether Docker has picked one of the container's overlay addresses itself. An address from Swarm is
+     * recorded in the endpoint's {@code IPAMConfig}. Other Swarm networks, such as macvlan, always use local addresses.
+     */
+    private static boolean hasUnreservedAddress(DockerApi api, InspectContainerResponse container) {
+        // A container that has already exited again has no addresses.
+        if (!"running".equals(state(container).getStatus())) {
+            return false;
+        }
+        return swarmNetworks(container)
+                .map(Map.Entry::getValue)
+                .filter(endpoint -> Optional.ofNullable(endpoint.getIpamConfig())
+                        .map(ipam -> text(ipam.getIpv4Address()) + text(ipam.getIpv6Address()))
+                        .orElse("")
+                        .isEmpty())
+                .map(endpoint -> api.get("/networks/" + endpoint.getNetworkID(), JsonNode.class))
+                .anyMatch(reply -> reply instanceof ApiReply.Ok<JsonNode>(JsonNode network)
+                        && text(network, "Driver").equals("overlay"));
+    }
+
     static String name(InspectContainerResponse container) {
         return text(container.getName()).replaceFirst("^/", "");
     }

@@ -275,9 +275,9 @@ final class Executor {
     }
 
     /**
-     * Asks again whether the tasks of a node that is about to be activated are up to date, if the rule depends on that.
+     * Rechecks whether the tasks of a node that is about to be activated are up to date, if the rule depends on that.
      * A deploy can update a global service while the other queries run, and Docker cannot make a node update
-     * conditional on a service's version. So this has to be the last query before the activation.
+     * conditional on a service's version. This must therefore be the last query before the activation.
      */
     private void checkForMissedUpdate(Rule rule, Plan.Act act) {
         if (act.operation() instanceof Operation.Activate(String nodeId)) {
@@ -336,6 +336,7 @@ final class Executor {
             case Operation.Snapshot _ -> environment.administration().triggerRaftSnapshot();
             case Operation.Activate node -> environment.administration().setDrained(node.subject(), false);
             case Operation.StopContainer container -> environment.services().stop(container.subject());
+            case Operation.ClearAttachment container -> environment.services().clearAttachment(container.subject());
             case Operation.StartContainer container -> environment.services().start(container.subject());
             case Operation.StartService service -> environment.services().forceUpdate(service.subject());
             case Operation.Requeue(String id, boolean add) ->

@@ -36,6 +36,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the Docker gateways against real daemons in two network namespaces that are joined by a veth pair. The tests
@@ -176,6 +178,51 @@ class RealDockerTest {
             assertAdministersSwarm(daemon, client, gateway);
             assertRequeueKeepsRunningTask(daemon, services, dbServiceId);
             assertForcedUpdateKeepsLabels(daemon, services, dbServiceId);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void startsContainerWithAnAddressFromSwarmAfterItsAttachmentTimedOut(boolean clearedInTime) throws Exception {
+        try (DockerProcess daemon = DockerProcess.start(firstNamespace, directory.resolve("a"))) {
+            DockerConnection client = new DockerConnection(daemon.uri());
+            awaitState(daemon, new DockerSwarmGateway(client), SwarmState.INACTIVE);
+            importBusyboxWithVolume(daemon, "localhost:9/box");
+            String sleeper = " --stop-signal=KILL --network=net localhost:9/box /busybox sleep 999";
+            daemon.docker("swarm", "init", "--advertise-addr=10.99.0.1");
+            String node = daemon.docker("node", "ls", "-q");
+            daemon.docker("network", "create", "-d", "overlay", "--attachable", "net");
+            daemon.docker(("run -d --name=lone" + sleeper).split(" "));
+            daemon.docker("kill", "lone");
+            daemon.docker("node", "update", "--availability=drain", node);
+            daemon.docker(
+                    ("service create -d --no-resolve-image --endpoint-mode=dnsrr --name=db" + sleeper).split(" "));
+            DockerServiceGateway services = new DockerServiceGateway(client);
+            assertThat(services.start("lone").describe()).contains("attaching to network failed");
+            assertThat(services.listStandaloneContainers().describe()).contains("attachTimedOut=true");
+
+            if (clearedInTime) {
+                assertThat(services.clearAttachment("lone")).isEqualTo(new ApiReply.Ok<>("done"));
+                assertThat(services.listStandaloneContainers().describe())
+                        .contains("running=false", "attachTimedOut=false");
+            }
+            daemon.docker("node", "update", "--availability=active", node);
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> !daemon.docker("ps", "-q", "--filter=name=db").isEmpty());
+            String since = daemon.docker("info", "--format={{.SystemTime}}");
+            assertThat(services.start("lone")).isEqualTo(new ApiReply.Ok<>("done"));
+
+            String endpoint = "--format={{with .NetworkSettings.Networks.net}}%s{{end}}";
+            assertThat(daemon.docker("inspect", endpoint.formatted("{{json .IPAMConfig}}"), "lone"))
+                    .contains(daemon.docker("inspect", endpoint.formatted("{{.IPAddress}}"), "lone"));
+            String until = daemon.docker("info", "--format={{.SystemTime}}");
+            assertThat(daemon.docker(
+                            "events",
+                            "--since=" + since,
+                            "--until=" + until,
+                            "--filter=event=restart",
+                            "--format={{.Action}}"))
+                    .isEqualTo(clearedInTime ? "" : "restart");
         }
     }
 

@@ -75,6 +75,11 @@ public class FakeServiceGateway implements ServiceGateway {
     }
 
     @Override
+    public ApiReply<String> clearAttachment(String containerId) {
+        return new ApiReply.NotSent<>();
+    }
+
+    @Override
     public ApiReply<String> start(String containerId) {
         return new ApiReply.NotSent<>();
     }

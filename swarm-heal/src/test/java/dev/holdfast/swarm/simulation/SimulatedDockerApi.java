@@ -541,6 +541,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         docker.standaloneRunning,
                         /* startsWithDaemon= */ true,
                         /* awaitsNetwork= */ false,
+                        /* attachTimedOut= */ false,
                         docker.standaloneStarted),
                 new StandaloneContainer(
                         STOPPED_BY_OWNER,
@@ -548,7 +549,13 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         docker.stoppedContainerRunning,
                         /* startsWithDaemon= */ true,
                         /* awaitsNetwork= */ false,
+                        /* attachTimedOut= */ false,
                         Instant.EPOCH));
+    }
+
+    @Override
+    public ApiReply<String> clearAttachment(String containerId) {
+        throw new AssertionError("no simulated container is on an overlay network");
     }
 
     @Override

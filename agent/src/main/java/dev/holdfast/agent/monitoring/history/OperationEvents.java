@@ -272,6 +272,7 @@ final class OperationEvents {
                                 .toList()));
             case Operation.Activate _ -> Optional.of("reactivated the node " + node);
             case Operation.Snapshot _,
+                    Operation.ClearAttachment _,
                     Operation.AbortJoin _,
                     Operation.Label _,
                     Operation.Attach _,

@@ -30,6 +30,7 @@ final class HealMeters extends SnapshotMeters<HealerStatus> {
             Action.PAUSE,
             Action.ACTIVATE,
             Action.STOP_CONTAINER,
+            Action.CLEAR_ATTACHMENT,
             Action.START_CONTAINER,
             Action.START_SERVICE,
             Action.REQUEUE,

@@ -182,7 +182,7 @@ public record Presence(List<Agent> agents, Instant now) {
     }
 
     /**
-     * Returns whether every member has either delivered a report, is silent, or has never started. That is not so while
+     * Returns whether every member has reported, is silent, or has never started. Returns false while
      * an agent is slow or incompatible, or before this agent has loaded the member list.
      */
     public boolean accountsForAllMembers() {

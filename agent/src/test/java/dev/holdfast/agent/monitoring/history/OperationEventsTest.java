@@ -60,6 +60,7 @@ class OperationEventsTest {
                                         /* running= */ true,
                                         /* startsWithDaemon= */ false,
                                         /* awaitsNetwork= */ false,
+                                        /* attachTimedOut= */ false,
                                         Instant.EPOCH)),
                                 Optional.empty()),
                         new Operation.StartContainer("d6ec"),

@@ -10,10 +10,18 @@ import java.time.Instant;
  *     {@code docker stop}
  * @param awaitsNetwork whether the restart policy wants the container to run, but Docker could not attach it to its
  *     overlay network. This is never true of a container that an operator has stopped
+ * @param attachTimedOut whether the last start failed because Swarm did not attach the container to its only overlay
+ *     network in time. Attaching always times out on a paused or drained node
  * @param startedAt the time of the last start, by the daemon's clock
  */
 public record StandaloneContainer(
-        String id, String name, boolean running, boolean startsWithDaemon, boolean awaitsNetwork, Instant startedAt) {
+        String id,
+        String name,
+        boolean running,
+        boolean startsWithDaemon,
+        boolean awaitsNetwork,
+        boolean attachTimedOut,
+        Instant startedAt) {
     /** Returns whether the container runs, or would run if its network had been available. */
     public boolean shouldRun() {
         return running || awaitsNetwork;

@@ -52,6 +52,12 @@ public enum Action implements LabeledEnum {
     /** Reactivates a node that Holdfast drained or paused, once the node's old tasks have stopped. */
     ACTIVATE(Operation.Activate.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
     /**
+     * Makes Docker forget a standalone container's timed-out attempt to attach to an overlay network. Docker would
+     * otherwise start the container with an IP address that may belong to a task.
+     */
+    CLEAR_ATTACHMENT(
+            Operation.ClearAttachment.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
+    /**
      * Starts a standalone container that was left stopped by a restart of Docker, or that Docker failed to start
      * because the Swarm had no leader yet.
      */

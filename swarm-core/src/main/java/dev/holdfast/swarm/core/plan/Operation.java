@@ -104,6 +104,9 @@ public sealed interface Operation {
     /** Stops a standalone container, or a task left running after a leave. The subject is the container ID. */
     record StopContainer(String subject) implements Operation {}
 
+    /** Makes Docker forget a standalone container's timed-out network attachment. The subject is the container ID. */
+    record ClearAttachment(String subject) implements Operation {}
+
     /** Starts a standalone container. The subject is the container ID. */
     record StartContainer(String subject) implements Operation {}
 

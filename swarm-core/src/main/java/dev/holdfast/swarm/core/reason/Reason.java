@@ -142,7 +142,7 @@ public enum Reason implements LabeledEnum {
 
     // Recovery of services and networks after a forced recovery.
 
-    RECOVERING("after a forced recovery, the recovering manager must restart Docker to restore its overlay networks"),
+    RECOVERING("the manager that forced the new cluster must restart Docker to restore overlay networking"),
     OVERLAY_PARTITIONED("a node is isolated from the overlay networks until its Docker daemon is restarted"),
     STOPPED_BY_FORCE("the recovery stopped a service whose restart policy does not start it again"),
     SERVICE_DNS_LOST("a service's name has not resolved to any of its tasks since Docker restarted"),

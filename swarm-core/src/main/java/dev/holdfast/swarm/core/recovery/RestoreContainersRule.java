@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Returns the standalone containers (those outside any service) to the state that they had before this agent restarted
@@ -37,15 +38,9 @@ public final class RestoreContainersRule implements Rule {
             // "previous" is null unless this agent has recently restarted Docker and has yet to restore the container.
             // Without it, only a start that has failed for lack of a leader is repeated.
             StandaloneContainer previous = before.get(current.id());
-            if (previous == null
-                    && current.awaitsNetwork()
-                    && hasJustFoundLeader(world)
-                    && !Recovery.isInProgress(world)) {
-                actions.addLast(new Plan.Act(
-                        new Operation.StartContainer(current.id()),
-                        Reason.STARTED_TOO_EARLY,
-                        RequiredPolicy.AT_LEAST_MANUAL,
-                        current.name()));
+            if (previous == null && current.awaitsNetwork() && hasJustFoundLeader(world)) {
+                planStart(current, Reason.STARTED_TOO_EARLY, RequiredPolicy.AT_LEAST_MANUAL, world)
+                        .ifPresent(actions::addLast);
             }
             if (previous == null || previous.shouldRun() == current.running()) {
                 continue;
@@ -57,17 +52,31 @@ public final class RestoreContainersRule implements Rule {
                         Reason.CHANGED_BY_RESTART,
                         RequiredPolicy.ANY,
                         current.name()));
-            } else if (current.startedAt().equals(previous.startedAt()) && !Recovery.isInProgress(world)) {
+            } else if (current.startedAt().equals(previous.startedAt())) {
                 // An unchanged start time shows that the container has not run since the restart; otherwise it was
-                // stopped on purpose or has exited. A start can block for 20 s, so the node's recovery finishes first.
-                actions.addLast(new Plan.Act(
-                        new Operation.StartContainer(current.id()),
-                        Reason.CHANGED_BY_RESTART,
-                        RequiredPolicy.ANY,
-                        current.name()));
+                // stopped on purpose or has exited.
+                planStart(current, Reason.CHANGED_BY_RESTART, RequiredPolicy.ANY, world)
+                        .ifPresent(actions::addLast);
             }
         }
         return Rule.firstWithinLimit(actions, world);
+    }
+
+    /** Returns the next step toward starting the container, or empty if that step has to wait. */
+    private static Optional<Plan.Act> planStart(
+            StandaloneContainer container, Reason reason, RequiredPolicy policy, World world) {
+        if (container.attachTimedOut()) {
+            // This step is quick, and works best before the node is activated and its tasks bring up the network. It
+            // has its own reason, because a successful step for CHANGED_BY_RESTART marks the container as restored.
+            return Optional.of(new Plan.Act(
+                    new Operation.ClearAttachment(container.id()), Reason.STARTED_TOO_EARLY, policy, container.name()));
+        }
+        if (Recovery.isInProgress(world)) {
+            // A start can block for 20 s, so the node's recovery finishes first.
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Plan.Act(new Operation.StartContainer(container.id()), reason, policy, container.name()));
     }
 
     @Override

@@ -44,6 +44,7 @@ public final class PlanLog {
             case Operation.Snapshot _ -> "writing a Raft snapshot in preparation for restarting Docker";
             case Operation.RestartDocker _ -> "restarting Docker";
             case Operation.Activate _ -> "reactivating node " + subject;
+            case Operation.ClearAttachment _ -> "clearing the failed network attachment of container " + subject;
             case Operation.StartContainer _ -> "starting container " + subject;
             case Operation.StopContainer _ -> "stopping container " + subject;
             case Operation.StartService _ -> "restarting service " + subject;

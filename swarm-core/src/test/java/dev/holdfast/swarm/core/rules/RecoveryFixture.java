@@ -162,7 +162,25 @@ final class RecoveryFixture {
 
     static StandaloneContainer proxyContainer(boolean running, Instant startedAt) {
         return new StandaloneContainer(
-                "c9", "proxy", running, /* startsWithDaemon= */ true, /* awaitsNetwork= */ false, startedAt);
+                "c9",
+                "proxy",
+                running,
+                /* startsWithDaemon= */ true,
+                /* awaitsNetwork= */ false,
+                /* attachTimedOut= */ false,
+                startedAt);
+    }
+
+    /** Returns the proxy after Docker has failed to attach it to its overlay network. */
+    static StandaloneContainer unattachedProxyContainer(boolean attachTimedOut) {
+        return new StandaloneContainer(
+                "c9",
+                "proxy",
+                /* running= */ false,
+                /* startsWithDaemon= */ true,
+                /* awaitsNetwork= */ true,
+                attachTimedOut,
+                Instant.EPOCH);
     }
 
     static ServiceBuilder webService() {
@@ -325,6 +343,7 @@ final class RecoveryFixture {
             case Operation.RestartDocker _ -> restartDaemon();
             case Operation.StartService _ ->
                 tasks.add(webTask("new").updatedAt(now()).build());
+            case Operation.ClearAttachment _ -> proxy = unattachedProxyContainer(/* attachTimedOut= */ false);
             case Operation.StartContainer _ when proxy.awaitsNetwork() -> proxy = proxyContainer(true, now());
             default -> {}
         }

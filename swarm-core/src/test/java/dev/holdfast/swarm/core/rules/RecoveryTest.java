@@ -13,7 +13,6 @@ import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Overlay;
-import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
@@ -288,6 +287,36 @@ class RecoveryTest {
     }
 
     @Test
+    void clearsATimedOutAttachmentBeforeActivatingTheNodeAndStartsTheContainerAfterward() {
+        host.proxy = RecoveryFixture.proxyContainer(/* running= */ true, /* startedAt= */ Instant.EPOCH);
+        host.force().runSeconds(SECONDS_INCLUDING_RESTART);
+
+        host.proxy = RecoveryFixture.unattachedProxyContainer(/* attachTimedOut= */ true);
+
+        assertThat(host.runSeconds(60).actionLog())
+                .endsWith("restart-docker; clear-attachment proxy; activate host1; start-container proxy");
+    }
+
+    @Test
+    void leavesTheTimedOutAttachmentOfAContainerThatWasStoppedBeforeTheRestart() {
+        host.proxy = RecoveryFixture.proxyContainer(/* running= */ false, /* startedAt= */ Instant.EPOCH);
+        host.force().runSeconds(SECONDS_INCLUDING_RESTART);
+
+        host.proxy = RecoveryFixture.unattachedProxyContainer(/* attachTimedOut= */ true);
+
+        assertThat(host.runSeconds(60).actionLog()).isEqualTo(FULL_RECOVERY);
+    }
+
+    @Test
+    void clearsATimedOutAttachmentAfterABoot() {
+        bootWithoutLeader();
+        host.proxy = RecoveryFixture.unattachedProxyContainer(/* attachTimedOut= */ true);
+
+        assertThat(host.withReachableManagers(3).runSeconds(10).actionLog())
+                .isEqualTo("clear-attachment proxy; start-container proxy");
+    }
+
+    @Test
     void stopsContainerThatTheRestartStartedOnlyOnce() {
         host.proxy = RecoveryFixture.proxyContainer(/* running= */ false, /* startedAt= */ Instant.EPOCH);
         host.force().runSeconds(SECONDS_INCLUDING_RESTART);
@@ -298,13 +327,7 @@ class RecoveryTest {
     }
 
     private void bootWithoutLeader() {
-        host.proxy = new StandaloneContainer(
-                "c9",
-                "proxy",
-                /* running= */ false,
-                /* startsWithDaemon= */ true,
-                /* awaitsNetwork= */ true,
-                Instant.EPOCH);
+        host.proxy = RecoveryFixture.unattachedProxyContainer(/* attachTimedOut= */ false);
         host.builder.withDocker(SwarmState.STARTING);
         assertThat(host.runSeconds(300).actionLog()).isEmpty();
     }
