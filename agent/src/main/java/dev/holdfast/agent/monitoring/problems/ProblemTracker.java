@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.problems;
 
 import dev.holdfast.agent.monitoring.problems.Problem.Stage;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -368,7 +369,8 @@ public final class ProblemTracker {
                 || has(FindingCode.CHECK_PENDING, Finding.SWARM, report);
         return !presence.isIsolated()
                 && switch (finding.code()) {
-                    case HOST_UNREACHABLE, HOST_SLOW, NO_MASTER, TWO_MASTERS -> true;
+                    case HOST_UNREACHABLE -> !isReturnUnconfirmed(subject, report);
+                    case HOST_SLOW, NO_MASTER, TWO_MASTERS -> true;
                     case DOCKER_DOWN ->
                         reporterResponds && (presence.hasLeader() || !report.has(FindingCode.RECOVERY_IN_PROGRESS));
                     case SWARM_NO_LEADER, REPAIR_BLOCKED, RECOVERY_FAILED, TWO_LEADERS -> !report.isLeaderless();
@@ -390,6 +392,16 @@ public final class ProblemTracker {
     private static boolean isSilent(String host, ClusterReport report) {
         return report.agents().stream()
                 .anyMatch(agent -> !agent.isResponding() && agent.name().equals(host));
+    }
+
+    /**
+     * Returns whether the host has delivered no report, but does not count as lost yet. That is the case while it
+     * reboots, and in the first seconds after a failure, when its last heartbeat is so recent that it only seems slow.
+     */
+    private static boolean isReturnUnconfirmed(String host, ClusterReport report) {
+        return report.agents().stream()
+                .filter(agent -> agent.isMember() && agent.name().equals(host))
+                .anyMatch(agent -> agent.isUnreachableBecause(UnreachableReason.SLOW, UnreachableReason.EXPECTED_BACK));
     }
 
     private static boolean has(FindingCode code, String subject, ClusterReport report) {

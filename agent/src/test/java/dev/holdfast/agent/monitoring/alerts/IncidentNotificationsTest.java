@@ -46,6 +46,36 @@ class IncidentNotificationsTest {
         assertThat(lastMessage().text()).contains("\nStill open: old ");
     }
 
+    /** A host that has just failed only seems slow, because its last heartbeat is still recent. */
+    @Test
+    void keepsAHostAlertOpenIfTheHostFailsAgainJustBeforeItIsResolved() {
+        cube03.losePower();
+        cluster.run(60);
+        cube03.boot();
+        cluster.run(55);
+        cube03.setSlow(true);
+        cluster.run(15);
+        cube03.losePower();
+        cluster.run(60);
+
+        assertThat(titles()).containsExactly("cube03 is down");
+    }
+
+    @Test
+    void keepsAHostAlertOpenIfTheHostIsRebootedRightAfterItsReturn() {
+        cube03.losePower();
+        cluster.run(60);
+        cube03.boot();
+        cluster.run(40);
+        cube03.shutDown();
+        cluster.run(90);
+        assertThat(titles()).containsExactly("cube03 is down");
+
+        cube03.boot();
+        cluster.run(400);
+        assertThat(titles()).containsExactly("cube03 is down", "Resolved: cube03 is reachable again");
+    }
+
     @Test
     void sendsAWarningAlthoughUnrelatedAlertsKeepComing() {
         cluster.swarm().deploy("db", "cube01").withData();
