@@ -246,7 +246,7 @@ final class EndStateChecker {
     private void checkNode(SimulatedDocker docker) {
         docker.findNodeIn(docker.branch).ifPresent(node -> {
             checkOverlay(docker);
-            checkStandaloneContainers(docker);
+            checkStandaloneContainers(docker, node);
             checkLabelsAndAvailability(docker, node);
         });
     }
@@ -307,11 +307,14 @@ final class EndStateChecker {
                 && (isAnyAgentRefusing(Reason.CANNOT_DRAIN) || host.isRefusing(Reason.DATA_AT_RISK));
     }
 
-    private void checkStandaloneContainers(SimulatedDocker docker) {
+    private void checkStandaloneContainers(SimulatedDocker docker, RaftStore.Node node) {
         if (!scenario.has(Scenario.Trait.STANDALONE)) {
             return;
         }
-        if (!docker.standaloneRunning || docker.stoppedContainerRunning) {
+        // Swarm attaches no container to an overlay network on a drained node, and agents must keep an operator's
+        // drain.
+        boolean isLeftStopped = !docker.standaloneRunning && !node.isDrainedByOperator();
+        if (isLeftStopped || docker.stoppedContainerRunning) {
             addViolation(
                     Violation.Kind.UNFINISHED_REPAIR,
                     docker + " has a container that the restart has stopped or started",

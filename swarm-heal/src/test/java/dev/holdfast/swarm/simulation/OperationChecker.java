@@ -38,6 +38,7 @@ final class OperationChecker {
         RESTART("restart-docker"),
         START_SERVICE("start-service"),
         REQUEUE("requeue"),
+        CLEAR_ATTACHMENT("clear-attachment"),
         START_CONTAINER("start-container"),
         RESET("reconnect"),
         REMOVE_LINK("remove-link"),
@@ -207,7 +208,7 @@ final class OperationChecker {
                                 .filter(RaftStore.Node::isPaused)
                                 .isPresent();
             case START_SERVICE -> forced || restarted;
-            case START_CONTAINER -> restarted;
+            case CLEAR_ATTACHMENT, START_CONTAINER -> restarted;
             case STOP_CONTAINER -> restarted || journal.contains(Change.LEAVE.action);
             case JOIN, ABORT_JOIN, COPY_LABELS, ATTACH -> journal.contains(Change.LEAVE.action);
             // Pins also protect the services of a node that has to rejoin, or has already left to do so.

@@ -157,6 +157,9 @@ final class SimulatedDocker {
     /** Whether the standalone container is attached to its overlay network. Leaving the Swarm detaches it. */
     boolean standaloneAttached = true;
 
+    /** Whether the daemon has a record of a timed-out attempt to attach the standalone container to its network. */
+    boolean standaloneAttachTimedOut;
+
     Instant standaloneStarted;
 
     /** When each leftover VXLAN link went down, by interface index. */
@@ -186,6 +189,12 @@ final class SimulatedDocker {
     /** Returns this daemon's entry in the node list of the given branch. */
     Optional<RaftStore.Node> findNodeIn(RaftBranch raftBranch) {
         return Optional.ofNullable(nodeId).flatMap(raftBranch.store::findNode);
+    }
+
+    boolean isPausedOrDrained() {
+        return findNodeIn(branch)
+                .filter(node -> node.isPaused() || node.isDrained())
+                .isPresent();
     }
 
     boolean isRunning() {
@@ -283,6 +292,7 @@ final class SimulatedDocker {
     private void onStart() {
         awaitingFirstLeader = true;
         startCount++;
+        standaloneAttachTimedOut = !standaloneRunning && isPausedOrDrained();
         forced = Forced.NO;
         reportsNoLeaderAt = simulation.time.now() + simulation.randomMillis(10_000, 21_000);
         startNetwork();

@@ -71,6 +71,10 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     /** The Swarm config that the operator creates in {@link Fault.Kind#CONFIG}. */
     static final Spec CONFIG = new Spec(DroppedChange.Kind.CONFIG, "settings", "1", Optional.of(new Secret("{}")));
 
+    private static final int ATTACH_TIMEOUT_SECONDS = 20;
+    private static final ApiReply<String> ATTACH_FAILED = new ApiReply.Refused<>(500, "attaching to network failed");
+    private static final ApiReply<String> NETWORK_NOT_FOUND = new ApiReply.Refused<>(404, "network not found");
+
     /** The ID of the standalone container that runs on an overlay network. */
     private static final String STANDALONE = "standalone";
 
@@ -541,7 +545,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         docker.standaloneRunning,
                         /* startsWithDaemon= */ true,
                         /* awaitsNetwork= */ false,
-                        /* attachTimedOut= */ false,
+                        docker.standaloneAttachTimedOut,
                         docker.standaloneStarted),
                 new StandaloneContainer(
                         STOPPED_BY_OWNER,
@@ -555,23 +559,46 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<String> clearAttachment(String containerId) {
-        throw new AssertionError("no simulated container is on an overlay network");
+        return applyChange(Change.CLEAR_ATTACHMENT, containerId, () -> {
+            ApiReply<String> reply = startContainer(containerId);
+            return reply.equals(NETWORK_NOT_FOUND) ? DONE : reply;
+        });
     }
 
     @Override
     public ApiReply<String> start(String containerId) {
-        return applyChange(
-                Change.START_CONTAINER,
-                containerId,
-                () -> callDaemon(() -> {
-                    if (containerId.equals(STOPPED_BY_OWNER)) {
-                        docker.stoppedContainerRunning = true;
-                    } else {
-                        docker.standaloneRunning = true;
-                        docker.standaloneStarted = host.wallClock();
-                    }
-                    return "started";
-                }));
+        return applyChange(Change.START_CONTAINER, containerId, () -> startContainer(containerId));
+    }
+
+    private ApiReply<String> startContainer(String containerId) {
+        process.delayBriefly();
+        if (!docker.isRunning()) {
+            return dockerDown();
+        }
+        if (containerId.equals(STOPPED_BY_OWNER)) {
+            docker.stoppedContainerRunning = true;
+            return DONE;
+        }
+        if (docker.standaloneAttachTimedOut) {
+            // Docker mistakes the timed-out attempt for an attachment. The start fails unless a task has brought up the
+            // network. If it succeeds, the gateway restarts the container so that it gets an address from Swarm.
+            docker.standaloneAttachTimedOut = false;
+            if (docker.containers.isEmpty()) {
+                return NETWORK_NOT_FOUND;
+            }
+            docker.standaloneStarted = host.wallClock();
+        }
+        // Swarm does not attach a container to its network while the node is paused or drained.
+        for (int second = 0; second < ATTACH_TIMEOUT_SECONDS && docker.isPausedOrDrained(); second++) {
+            process.delay(1000);
+        }
+        if (docker.isPausedOrDrained()) {
+            docker.standaloneAttachTimedOut = true;
+            return ATTACH_FAILED;
+        }
+        docker.standaloneRunning = true;
+        docker.standaloneStarted = host.wallClock();
+        return DONE;
     }
 
     @Override

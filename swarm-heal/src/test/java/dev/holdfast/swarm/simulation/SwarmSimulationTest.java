@@ -131,6 +131,16 @@ class SwarmSimulationTest {
         assertThat(results.exemptionCounts.values()).containsOnly(0);
     }
 
+    @Test
+    void clearsTimedOutAttachmentBeforeTasksBringUpTheNetwork() {
+        Scenario scenario = readScenario("standalone-container");
+
+        assertNoViolation(scenario);
+        assertThat(SimulationRunner.trace(scenario, AGENTS))
+                .containsSubsequence(
+                        "CALLS RESTART", "CALLS CLEAR_ATTACHMENT", "CALLS ACTIVATE m1", "CALLS START_CONTAINER");
+    }
+
     static Stream<Scenario> regressions() {
         return readParagraphs("regressions").map(ScenarioFormat::parse);
     }
