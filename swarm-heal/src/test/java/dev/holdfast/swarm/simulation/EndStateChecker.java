@@ -311,8 +311,7 @@ final class EndStateChecker {
         if (!scenario.has(Scenario.Trait.STANDALONE)) {
             return;
         }
-        // Swarm attaches no container to an overlay network on a drained node, and agents must keep an operator's
-        // drain.
+        // Docker cannot attach the container on a drained node, and an agent must not end an operator's drain.
         boolean isLeftStopped = !docker.standaloneRunning && !node.isDrainedByOperator();
         if (isLeftStopped || docker.stoppedContainerRunning) {
             addViolation(

@@ -592,6 +592,9 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         for (int second = 0; second < ATTACH_TIMEOUT_SECONDS && docker.isPausedOrDrained(); second++) {
             process.delay(1000);
         }
+        if (!docker.isRunning()) {
+            return dockerDown();
+        }
         if (docker.isPausedOrDrained()) {
             docker.standaloneAttachTimedOut = true;
             return ATTACH_FAILED;
