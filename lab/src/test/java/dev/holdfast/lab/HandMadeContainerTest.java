@@ -110,6 +110,15 @@ class HandMadeContainerTest {
     }
 
     @Test
+    void takesInitialPolicyFromEnvironment(Lab lab) throws IOException {
+        Dockerd engine = engine(lab);
+
+        on(engine, "echo HOLDFAST_POLICY=manual >>holdfast.env; " + ContainerImage.readmeLine(engine));
+
+        Await.untilEqual("the policy", Await.LIMIT, () -> holdfast(engine, "get policy"), "manual");
+    }
+
+    @Test
     void warnsWithoutSocketUnlessSwarmIsDisabled(Lab lab) {
         Dockerd engine = engine(lab);
         String flags = " --privileged --network host -v $PWD/etc:/etc/holdfast holdfast ";
