@@ -107,15 +107,26 @@ public interface SwarmAdministration {
      * The spec of one Swarm object, without IDs and without Holdfast's own additions.
      *
      * @param fingerprint a hash that changes when the spec does
+     * @param previousFingerprint the fingerprint before the latest update, which Docker keeps only for services
      * @param json the spec itself; empty if it is not to be saved
      */
-    record Spec(DroppedChange.Kind kind, String name, String fingerprint, Optional<Secret> json) {
+    record Spec(
+            DroppedChange.Kind kind,
+            String name,
+            String fingerprint,
+            Optional<String> previousFingerprint,
+            Optional<Secret> json) {
+        /** Creates the spec of an object whose previous version is unknown. */
+        public static Spec of(DroppedChange.Kind kind, String name, String fingerprint, Optional<Secret> json) {
+            return new Spec(kind, name, fingerprint, Optional.empty(), json);
+        }
+
         public String subject() {
             return kind.subject(name);
         }
 
         public Spec withoutJson() {
-            return new Spec(kind, name, fingerprint, Optional.empty());
+            return new Spec(kind, name, fingerprint, previousFingerprint, Optional.empty());
         }
     }
 }

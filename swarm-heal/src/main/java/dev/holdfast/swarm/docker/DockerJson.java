@@ -221,7 +221,8 @@ final class DockerJson {
             @JsonProperty("Ingress") boolean ingress,
             @JsonProperty("Version") @Nullable ObjectVersion version,
             @JsonProperty("Description") @Nullable Host host,
-            @JsonProperty("Spec") @Nullable ObjectNode spec) {
+            @JsonProperty("Spec") @Nullable ObjectNode spec,
+            @JsonProperty("PreviousSpec") @Nullable ObjectNode previousSpec) {
 
         record Host(@JsonProperty("Hostname") @Nullable String name) {}
     }

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.DroppedChange.Kind;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.docker.DockerJson.RawObject;
 import dev.holdfast.swarm.host.StateDirectory;
 import java.util.Comparator;
@@ -43,7 +44,7 @@ record DockerSpecs(DockerApi api) {
             consumer.accept(networkSpec(network));
         };
         return api.forEach("/networks" + DockerApi.filter("scope", "swarm"), ObjectNode.class, onNetwork)
-                .flatMap(_ -> readObjects("/services", item -> serviceSpec(rawSpec(item), networkNames), consumer))
+                .flatMap(_ -> readObjects("/services", item -> serviceSpec(item, networkNames), consumer))
                 .flatMap(_ -> readObjects("/configs", DockerSpecs::configSpec, consumer))
                 .flatMap(_ -> readObjects("/secrets", DockerSpecs::secretSpec, consumer))
                 // Unlike the list of networks, this request fails without a leader.
@@ -98,11 +99,12 @@ record DockerSpecs(DockerApi api) {
 
     /** Uses the ID as the fingerprint, because a secret's content is unreadable and immutable. */
     private static Spec secretSpec(RawObject secret) {
-        return new Spec(Kind.SECRET, text(rawSpec(secret), "Name"), text(secret.id()), Optional.empty());
+        return Spec.of(Kind.SECRET, text(rawSpec(secret), "Name"), text(secret.id()), Optional.empty());
     }
 
     /** Keeps only the fingerprint, so that the join tokens are not archived. */
     private static Spec swarmSpec(ObjectNode swarm) {
+        DockerSwarmAdministration.undoSnapshotTrigger(swarm.withObject("/Spec"));
         return specWithJson(Kind.SWARM, "settings or join tokens", swarm.retain("Spec", "JoinTokens"))
                 .withoutJson();
     }
@@ -137,15 +139,29 @@ record DockerSpecs(DockerApi api) {
         if (text(network, "Driver").isEmpty()) {
             network.put("Driver", "overlay");
         }
-        return new Spec(
+        return Spec.of(
                 Kind.NETWORK,
                 text(network, "Name"),
                 fingerprint(network.deepCopy().without("IPAM")),
                 Optional.of(new Secret(network.toString())));
     }
 
-    private static Spec serviceSpec(ObjectNode spec, Map<String, String> networkNames) {
+    private static Spec serviceSpec(RawObject service, Map<String, String> networkNames) {
+        ObjectNode spec = normalizeService(rawSpec(service), networkNames);
+        Optional<String> previousFingerprint = Optional.ofNullable(service.previousSpec())
+                .map(previous -> fingerprint(normalizeService(previous, networkNames)));
+        return new Spec(
+                Kind.SERVICE,
+                text(spec, "Name"),
+                fingerprint(spec),
+                previousFingerprint,
+                Optional.of(new Secret(spec.toString())));
+    }
+
+    /** Normalizes a service's spec in place, and returns it. */
+    private static ObjectNode normalizeService(ObjectNode spec, Map<String, String> networkNames) {
         DockerPins.removePin(spec);
+        DockerPins.removeConstraint(spec, SwarmService.REQUEUE_CONSTRAINT);
         spec.withObject("/TaskTemplate").remove("ForceUpdate");
         for (ObjectNode attachment : objectsAt(spec, "/TaskTemplate/Networks")) {
             String networkId = text(attachment, "Target");
@@ -153,7 +169,7 @@ record DockerSpecs(DockerApi api) {
         }
         objectsAt(spec, "/TaskTemplate/ContainerSpec/Secrets").forEach(secret -> secret.remove("SecretID"));
         objectsAt(spec, "/TaskTemplate/ContainerSpec/Configs").forEach(config -> config.remove("ConfigID"));
-        return specWithJson(Kind.SERVICE, text(spec, "Name"), spec);
+        return spec;
     }
 
     private static List<ObjectNode> objectsAt(JsonNode spec, String pointer) {
@@ -165,7 +181,7 @@ record DockerSpecs(DockerApi api) {
     }
 
     private static Spec specWithJson(Kind kind, String name, ObjectNode spec) {
-        return new Spec(kind, name, fingerprint(spec), Optional.of(new Secret(spec.toString())));
+        return Spec.of(kind, name, fingerprint(spec), Optional.of(new Secret(spec.toString())));
     }
 
     /** Returns a short hash of the spec. Empty parts are ignored, because Docker treats them like missing ones. */

@@ -161,8 +161,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     public ApiReply<String> triggerRaftSnapshot() {
         return api.update("/swarm", DockerSwarmAdministration::lowerSnapshotInterval)
                 .flatMap(_ -> api.update("/swarm", DockerSwarmAdministration::restoreSnapshotInterval))
-                .flatMap(_ ->
-                        api.update("/swarm", spec -> spec.withObject("/Labels").remove(SAVED_INTERVAL_LABEL)));
+                .flatMap(_ -> api.update("/swarm", DockerSwarmAdministration::undoSnapshotTrigger));
     }
 
     private static void lowerSnapshotInterval(ObjectNode spec) {
@@ -175,6 +174,14 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     private static void restoreSnapshotInterval(ObjectNode spec) {
         long original = spec.path("Labels").path(SAVED_INTERVAL_LABEL).asLong();
         spec.withObject("/Raft").put("SnapshotInterval", original);
+    }
+
+    /** Removes the temporary edits of {@link #triggerRaftSnapshot} from the Swarm's spec, if it has them. */
+    static void undoSnapshotTrigger(ObjectNode spec) {
+        if (spec.path("Labels").has(SAVED_INTERVAL_LABEL)) {
+            restoreSnapshotInterval(spec);
+            spec.withObject("/Labels").remove(SAVED_INTERVAL_LABEL);
+        }
     }
 
     /** Drains or pauses the node and labels it, unless it is already drained or paused, for example by an operator. */

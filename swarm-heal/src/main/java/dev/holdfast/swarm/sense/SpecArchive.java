@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>It is <em>at risk</em> from when a scan finds it. It expires after {@link #LOSS_DETECTION_DELAY}, but not
  *       while a manager is lost.
- *   <li>It counts as <em>dropped</em> once a forced recovery is detected.
+ *   <li>It counts as <em>dropped</em> once a forced recovery is detected, unless it has survived that.
  *   <li>A dropped change is forgotten as soon as the Swarm reflects it, or an operator dismisses it.
  * </ol>
  *
@@ -84,12 +84,22 @@ public final class SpecArchive {
         }
 
         /**
-         * Sets the old fingerprint to the one that the object has after a forced recovery, unless this change has
-         * survived.
+         * Returns whether the manager that forced a new cluster had received this change, given the object as it is
+         * afterward. An operator may have updated a service again since, in which case its previous spec is the proof.
          */
-        private Change afterRollbackTo(Optional<String> fingerprint) {
-            boolean survived = fingerprint.equals(newSpec.map(Spec::fingerprint));
-            return survived ? this : new Change(summary, fingerprint, newSpec, at);
+        private boolean hasSurvivedIn(Spec current) {
+            Optional<String> fingerprint = Optional.of(current.fingerprint());
+            Optional<String> expected = newSpec.map(Spec::fingerprint);
+            // A dropped rollback matches the previous spec too, but leaves the service with its old fingerprint.
+            boolean wasUpdatedAgain = summary.type() == ChangeType.CREATED
+                    || (oldFingerprint.isPresent() && !oldFingerprint.equals(fingerprint));
+            return expected.isPresent()
+                    && (expected.equals(fingerprint)
+                            || (wasUpdatedAgain && expected.equals(current.previousFingerprint())));
+        }
+
+        private Change withOldFingerprint(Optional<String> fingerprint) {
+            return new Change(summary, fingerprint, newSpec, at);
         }
 
         private Optional<Secret> json() {
@@ -279,7 +289,7 @@ public final class SpecArchive {
 
         void visit(Spec spec) {
             objects.put(spec.subject(), spec.withoutJson());
-            boolean differs = !spec.withoutJson().equals(previous.objects().get(spec.subject()));
+            boolean differs = !fingerprint(previous.objects(), spec.subject()).equals(Optional.of(spec.fingerprint()));
             if (differs && shouldRecordChanges()) {
                 recordChange(spec, Optional.of(spec));
             }
@@ -296,8 +306,12 @@ public final class SpecArchive {
                 }
             }
             if (forceStatus == ForceStatus.NEWLY_DETECTED) {
+                dropped.entrySet()
+                        .removeIf(entry -> Optional.ofNullable(objects.get(entry.getKey()))
+                                .filter(entry.getValue()::hasSurvivedIn)
+                                .isPresent());
                 // After several changes to one object, only this scan shows which version the lost manager had.
-                dropped.replaceAll((subject, change) -> change.afterRollbackTo(fingerprint(objects, subject)));
+                dropped.replaceAll((subject, change) -> change.withOldFingerprint(fingerprint(objects, subject)));
             }
             dropped.values()
                     .removeIf(change -> change.isInEffect(

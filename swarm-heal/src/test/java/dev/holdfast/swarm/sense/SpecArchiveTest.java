@@ -53,7 +53,11 @@ class SpecArchiveTest {
     /** The content of every object's spec. */
     private String specJson = "password";
 
-    private record SwarmObject(DroppedChange.Kind kind, String name, int version) {
+    private record SwarmObject(DroppedChange.Kind kind, String name, int version, Optional<Integer> previousVersion) {
+        SwarmObject updatedTo(int next) {
+            return new SwarmObject(kind, name, next, Optional.of(version));
+        }
+
         /** A secret that is created again always gets a new fingerprint. */
         SwarmObject redeployed() {
             return kind.isSecret() ? secret(name, 9) : this;
@@ -116,6 +120,35 @@ class SpecArchiveTest {
                 Arguments.argumentSet(
                         "ignores a change that still reached the lost manager",
                         initially(API_V1).justBeforeLoss(API_V2).afterForce(API_V2),
+                        ""),
+                Arguments.argumentSet(
+                        "ignores a change that reached the lost manager and was then updated there",
+                        initially(API_V1).justBeforeLoss(API_V2).afterForce(API_V2.updatedTo(3)),
+                        ""),
+                Arguments.argumentSet(
+                        "ignores a new service that reached the lost manager and was then updated there",
+                        initially(DB).justBeforeLoss(DB, API_V1).afterForce(DB, API_V1.updatedTo(2)),
+                        ""),
+                Arguments.argumentSet(
+                        "reports a change that the lost manager had missed before its own update",
+                        initially(API_V1).justBeforeLoss(API_V2).afterForce(API_V1.updatedTo(3)),
+                        "api changed"),
+                Arguments.argumentSet(
+                        "reports a dropped rollback",
+                        initially(API_V1.updatedTo(2))
+                                .duringLoss(API_V2.updatedTo(1))
+                                .afterForce(API_V1.updatedTo(2)),
+                        "api changed"),
+                Arguments.argumentSet(
+                        "ignores an update that left the spec unchanged",
+                        initially(API_V1).duringLoss(API_V1.updatedTo(1)).afterForce(API_V2),
+                        ""),
+                Arguments.argumentSet(
+                        "ignores a setting that was changed and then changed back",
+                        initially(settings(1))
+                                .justBeforeLoss(settings(2))
+                                .duringLoss(settings(1))
+                                .afterForce(settings(1)),
                         ""),
                 Arguments.argumentSet(
                         "reports a replaced secret",
@@ -216,7 +249,12 @@ class SpecArchiveTest {
     }
 
     private Spec toSpec(SwarmObject object) {
-        return new Spec(object.kind(), object.name(), "v" + object.version(), Optional.of(new Secret(specJson)));
+        return new Spec(
+                object.kind(),
+                object.name(),
+                "v" + object.version(),
+                object.previousVersion().map(version -> "v" + version),
+                Optional.of(new Secret(specJson)));
     }
 
     private void restartAgent() {
@@ -232,10 +270,14 @@ class SpecArchiveTest {
     }
 
     private static SwarmObject service(String name, int version) {
-        return new SwarmObject(DroppedChange.Kind.SERVICE, name, version);
+        return new SwarmObject(DroppedChange.Kind.SERVICE, name, version, Optional.empty());
+    }
+
+    private static SwarmObject settings(int version) {
+        return new SwarmObject(DroppedChange.Kind.SWARM, "settings", version, Optional.empty());
     }
 
     private static SwarmObject secret(String name, int version) {
-        return new SwarmObject(DroppedChange.Kind.SECRET, name, version);
+        return new SwarmObject(DroppedChange.Kind.SECRET, name, version, Optional.empty());
     }
 }

@@ -69,7 +69,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     private static final JoinTokens TOKENS = new JoinTokens(new Secret("worker"), new Secret("manager"));
 
     /** The Swarm config that the operator creates in {@link Fault.Kind#CONFIG}. */
-    static final Spec CONFIG = new Spec(DroppedChange.Kind.CONFIG, "settings", "1", Optional.of(new Secret("{}")));
+    static final Spec CONFIG = Spec.of(DroppedChange.Kind.CONFIG, "settings", "1", Optional.of(new Secret("{}")));
 
     private static final int ATTACH_TIMEOUT_SECONDS = 20;
     private static final ApiReply<String> ATTACH_FAILED = new ApiReply.Refused<>(500, "attaching to network failed");
@@ -698,7 +698,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         if (docker.perceivedLeader().isEmpty()) {
             return timeout();
         }
-        consumer.accept(new Spec(DroppedChange.Kind.SWARM, "default", "1", Optional.empty()));
+        consumer.accept(Spec.of(DroppedChange.Kind.SWARM, "default", "1", Optional.empty()));
         if (docker.replica.hasConfig()) {
             consumer.accept(CONFIG);
         }
