@@ -48,6 +48,12 @@ final class Checker {
     /** After a relapse, Holdfast only resolves an alert once the problem has been gone for five minutes. */
     private static final Duration RESOLUTION_LIMIT = Duration.ofMinutes(8);
 
+    /**
+     * How long the alert about a broken service may take. Holdfast gives a service ten minutes to pass its first health
+     * check, and up to two more before it sends the alert. An agent restart or a leader election can restart that wait.
+     */
+    private static final Duration ALERT_LIMIT = Duration.ofMinutes(13);
+
     /** A service counts as failing if a client has had no success for this long. */
     private static final Duration FAILING = Duration.ofSeconds(5);
 
@@ -131,9 +137,12 @@ final class Checker {
         Instant start = Instant.now();
         Set<String> due = cluster.leftovers.dueAlerts();
         while (true) {
-            List<String> unexpected =
-                    new Notifications(cluster.messages).findUnexpectedState(cluster.leftovers.permanentAlerts(), due);
-            if (unexpected.isEmpty() || hasPassed(RESOLUTION_LIMIT, start)) {
+            Notifications notifications = new Notifications(cluster.messages);
+            Set<String> allowed = cluster.leftovers.permanentAlerts();
+            List<String> unexpected = notifications.findUnexpectedState(allowed, due);
+            boolean allResolved =
+                    notifications.findUnexpectedState(allowed, Set.of()).isEmpty();
+            if (unexpected.isEmpty() || hasPassed(allResolved ? ALERT_LIMIT : RESOLUTION_LIMIT, start)) {
                 return unexpected;
             }
             Await.holdsFor("time to pass", PERIOD, () -> true);
