@@ -88,14 +88,17 @@ public final class SpecArchive {
          * afterward. An operator may have updated a service again since, in which case its previous spec is the proof.
          */
         private boolean hasSurvivedIn(Spec current) {
-            Optional<String> fingerprint = Optional.of(current.fingerprint());
+            if (newSpec.isEmpty()) {
+                return false;
+            }
+            Optional<String> actual = Optional.of(current.fingerprint());
             Optional<String> expected = newSpec.map(Spec::fingerprint);
-            // A dropped rollback matches the previous spec too, but leaves the service with its old fingerprint.
-            boolean wasUpdatedAgain = summary.type() == ChangeType.CREATED
-                    || (oldFingerprint.isPresent() && !oldFingerprint.equals(fingerprint));
-            return expected.isPresent()
-                    && (expected.equals(fingerprint)
-                            || (wasUpdatedAgain && expected.equals(current.previousFingerprint())));
+            // If the change was a rollback, the previous spec matches it even though it was dropped.
+            boolean mayBeRollback = oldFingerprint.isEmpty()
+                    || oldFingerprint.equals(actual)
+                    || oldFingerprint.equals(expected)
+                    || newSpec.get().previousFingerprint().equals(actual);
+            return expected.equals(actual) || (expected.equals(current.previousFingerprint()) && !mayBeRollback);
         }
 
         private Change withOldFingerprint(Optional<String> fingerprint) {

@@ -126,9 +126,19 @@ class SpecArchiveTest {
                         initially(API_V1).justBeforeLoss(API_V2).afterForce(API_V2.updatedTo(3)),
                         ""),
                 Arguments.argumentSet(
-                        "ignores a new service that reached the lost manager and was then updated there",
-                        initially(DB).justBeforeLoss(DB, API_V1).afterForce(DB, API_V1.updatedTo(2)),
-                        ""),
+                        "reports a dropped rollback of a change from just before the loss, even after a pin",
+                        initially(API_V1)
+                                .justBeforeLoss(API_V1.updatedTo(2))
+                                .duringLoss(API_V1.updatedTo(1))
+                                .afterForce(API_V1.updatedTo(2)),
+                        "api changed"),
+                Arguments.argumentSet(
+                        "reports a dropped rollback to a version that no scan has seen",
+                        initially(service("api", 0))
+                                .justBeforeLoss(API_V1.updatedTo(2))
+                                .duringLoss(API_V2.updatedTo(1))
+                                .afterForce(API_V1.updatedTo(2)),
+                        "api changed"),
                 Arguments.argumentSet(
                         "reports a change that the lost manager had missed before its own update",
                         initially(API_V1).justBeforeLoss(API_V2).afterForce(API_V1.updatedTo(3)),
