@@ -150,6 +150,19 @@ class SpecArchiveTest {
                                 .afterForce(API_V1.updatedTo(2)),
                         "api changed"),
                 Arguments.argumentSet(
+                        "reports a dropped rollback that was followed by a pin",
+                        initially(API_V1.updatedTo(2))
+                                .duringLoss(API_V1.updatedTo(1))
+                                .afterForce(API_V1.updatedTo(2)),
+                        "api changed"),
+                Arguments.argumentSet(
+                        "reports a dropped rollback of a new service that was followed by a pin",
+                        initially(DB)
+                                .justBeforeLoss(DB, API_V1.updatedTo(2))
+                                .duringLoss(DB, API_V1.updatedTo(1))
+                                .afterForce(DB, API_V1.updatedTo(2)),
+                        "api created"),
+                Arguments.argumentSet(
                         "ignores an update that left the spec unchanged",
                         initially(API_V1).duringLoss(API_V1.updatedTo(1)).afterForce(API_V2),
                         ""),
