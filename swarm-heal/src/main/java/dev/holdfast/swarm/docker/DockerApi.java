@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.api.model.Container;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.docker.DockerJson.RawObject;
@@ -224,7 +225,8 @@ record DockerApi(DockerConnection client, Duration timeout) {
                     text(labels.get("com.docker.swarm.node.id")),
                     "paused".equals(container.getState()),
                     mounts.classify(container),
-                    orEmpty(container.getMounts()).stream().anyMatch(MountClassifier::isAnonymousVolume));
+                    orEmpty(container.getMounts()).stream().anyMatch(MountClassifier::isAnonymousVolume),
+                    DockerClaimants.readHealth(text(container.getStatus())) == Claimant.State.READY);
         });
     }
 

@@ -109,8 +109,14 @@ final class DockerClaimants {
         if (signals.containsKey(id) && isStopSignal(api, id, signals.get(id))) {
             return Claimant.State.STOPPING;
         }
-        // Before API version 1.52, the container list reports the health only as part of the status text.
-        String status = text(container.getStatus());
+        return readHealth(text(container.getStatus()));
+    }
+
+    /**
+     * Reads a running container's health from a status such as {@code Up 5 seconds (health: starting)}. Before API
+     * version 1.52, the container list reports the health nowhere else.
+     */
+    static Claimant.State readHealth(String status) {
         if (status.contains("unhealthy")) {
             return Claimant.State.UNHEALTHY;
         }

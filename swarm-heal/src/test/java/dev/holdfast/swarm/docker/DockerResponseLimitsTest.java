@@ -232,6 +232,22 @@ class DockerResponseLimitsTest {
                         refused -> assertThat(refused.message()).hasSizeLessThan(600));
     }
 
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            Up 5 seconds,                    true
+            Up 5 seconds (healthy),          true
+            Up 5 seconds (Paused),           true
+            Up 5 seconds (health: starting), false
+            Up 2 minutes (unhealthy),        false
+            """)
+    void readsHealthOfContainerFromItsStatus(String status, boolean ready) {
+        serve(200, "[{\"Id\":\"c1\",\"Status\":\"" + status + "\"}]");
+
+        assertThat(api.listTaskContainers()
+                        .map(containers -> containers.getFirst().ready()))
+                .isEqualTo(new ApiReply.Ok<>(ready));
+    }
+
     private static TaskContainer containerWithIds(String containerId, String taskId) {
         return new TaskContainer(
                 containerId,
@@ -241,6 +257,7 @@ class DockerResponseLimitsTest {
                 /* nodeId= */ "",
                 /* paused= */ false,
                 DataLocation.NONE,
-                /* hasAnonymousVolume= */ false);
+                /* hasAnonymousVolume= */ false,
+                /* ready= */ true);
     }
 }

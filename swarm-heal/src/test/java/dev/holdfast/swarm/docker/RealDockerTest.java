@@ -148,7 +148,8 @@ class RealDockerTest {
                                     "m1",
                                     false,
                                     DataLocation.NONE,
-                                    /* hasAnonymousVolume= */ false)))
+                                    /* hasAnonymousVolume= */ false,
+                                    /* ready= */ true)))
                     .isInstanceOf(ApiReply.Ok.class);
             daemon.docker("rm", "-fv", "task");
             assertThat(daemon.docker("volume", "ls", "-q")).hasLineCount(2);

@@ -61,7 +61,8 @@ class ServiceChecksTest {
                 /* nodeId= */ "m1",
                 paused,
                 DataLocation.NONE,
-                /* hasAnonymousVolume= */ false);
+                /* hasAnonymousVolume= */ false,
+                /* ready= */ true);
         stubList("listTaskContainers", container);
     }
 

@@ -444,7 +444,8 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         simulation.scenario.services().get(task.service()).hasData()
                                 ? DataLocation.LOCAL
                                 : DataLocation.NONE,
-                        /* hasAnonymousVolume= */ false))
+                        /* hasAnonymousVolume= */ false,
+                        /* ready= */ true))
                 .toList());
     }
 

@@ -156,7 +156,7 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
     }
 
     private static List<Service> listCurrent(World world, List<Finding> problems) {
-        Workload workload = world.workload().orElseThrow();
+        Workload workload = world.workloadWithHealth().orElseThrow();
         TaskMap taskMap = world.persistentState().taskMap();
         var runningOf = SwarmTask.byService(
                 TaskCheck.runningTasks(world.docker().snapshot().orElseThrow(), workload));
@@ -185,7 +185,7 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
         Optional<TaskMap.Service> placed = taskMap.findService(spec.name());
         return new Service(
                 spec.name(),
-                classify(placed, runningOn.size(), desired.orElse(0), faulty),
+                classify(placed, tasks, runningOn.size(), desired.orElse(0), faulty),
                 Optional.of(runningOn.size()),
                 desired,
                 hostNames(runningOn.stream(), taskMap),
@@ -193,13 +193,14 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
                 dataHosts(spec, taskMap));
     }
 
-    private static State classify(Optional<TaskMap.Service> placed, int running, int desired, boolean faulty) {
+    private static State classify(
+            Optional<TaskMap.Service> placed, List<SwarmTask> tasks, int running, int desired, boolean faulty) {
         boolean runsContinuously = placed.map(TaskMap.Service::spec)
                 .filter(spec -> !spec.oneShot() && !spec.template().periodic())
                 .isPresent();
         // Missing tasks are normal for one-shot and periodic services, so they count only for the others.
         if (runsContinuously && running < desired) {
-            if (!faulty && !placed.orElseThrow().startingOn().isEmpty()) {
+            if (!faulty && !TaskMap.startingNodes(tasks).isEmpty()) {
                 return State.STARTING;
             }
             return running == 0 ? State.DOWN : State.DEGRADED;

@@ -251,7 +251,8 @@ class PeerCodecTest {
         Set<SharedVolume> shared = services.keySet().stream()
                 .map(id -> new SharedVolume(id, Optional.of("0123456789ab")))
                 .collect(Collectors.toSet());
-        var containers = new AgentReport.Containers(Optional.of(services.keySet()), Optional.of(services), shared);
+        var containers = new AgentReport.Containers(
+                Optional.of(services.keySet()), Optional.of(services), shared, services.keySet());
         var change = new DroppedChange(DroppedChange.Kind.SERVICE, name, DroppedChange.ChangeType.CREATED);
         var superseded = new ForceReport.Superseded(name, true, Optional.of(1000), Collections.nCopies(1000, change));
         var healing = new AgentReport.Healing(

@@ -116,7 +116,8 @@ final class SampleMessages {
         var containers = new AgentReport.Containers(
                 Optional.of(Set.of("service-id")),
                 Optional.of(Map.of("service-id", DataLocation.SHARED)),
-                Set.of(new SharedVolume("service-id", Optional.of("0123456789ab"))));
+                Set.of(new SharedVolume("service-id", Optional.of("0123456789ab"))),
+                Set.of("task-id"));
         return new AgentReport("cube01", /* master= */ true, swarm, containers, healing(), addressReport());
     }
 

@@ -506,7 +506,8 @@ public final class ScriptedSwarm {
                                         self.id(),
                                         false,
                                         DataLocation.NONE,
-                                        /* hasAnonymousVolume= */ false))
+                                        /* hasAnonymousVolume= */ false,
+                                        /* ready= */ true))
                                 .toList());
                     case Query.ListClaimants _ -> new ApiReply.Ok<>(self.claimants);
                     case Query.CheckStandaloneContainers _ -> List.of();

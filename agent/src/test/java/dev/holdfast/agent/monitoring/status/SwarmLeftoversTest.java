@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
@@ -20,15 +21,19 @@ import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.finding.RootCauses;
+import dev.holdfast.swarm.core.gate.AgentReportFactory;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.Member;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
@@ -286,6 +291,38 @@ class SwarmLeftoversTest {
         assertThat(causes()).isEmpty();
     }
 
+    /** After a leader election, Swarm lists a starting task as running. The agent on the task's host knows better. */
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n2"})
+    void taskThatIsListedAsRunningIsStillStartingUntilItsHealthCheckPasses(String nodeId) {
+        deploy("web", 1, false, false);
+        task("web", nodeId, RUNNING, STARTING);
+        run(580);
+        tasks.clear();
+        task("web", nodeId, RUNNING, RUNNING);
+
+        reportContainer(tasks.getLast(), /* ready= */ false);
+        assertThat(causes()).containsExactly("note service-starting/web");
+
+        run(30);
+        assertThat(causes()).containsExactly("error service-degraded/web");
+        assertThat(find(FindingCode.SERVICE_DEGRADED).title()).isEqualTo("web is not running");
+
+        reportContainer(tasks.getLast(), /* ready= */ true);
+        assertThat(causes()).isEmpty();
+    }
+
+    @Test
+    void trustsSwarmAgainOnceTheAgentOnTheHostOfATaskIsSilent() {
+        deploy("web", 1, false, false);
+        task("web", "n2", RUNNING, RUNNING);
+        reportContainer(tasks.getLast(), /* ready= */ false);
+        assertThat(causes()).containsExactly("note service-starting/web");
+
+        run(60);
+        assertThat(causes()).isEmpty();
+    }
+
     @Test
     void cronJobWithAVolumeIsAWarningBeforeAndAfterItMoves() {
         deploy("dump", 1, true, true);
@@ -387,6 +424,29 @@ class SwarmLeftoversTest {
                 Optional.of("it failed").filter(_ -> state == FAILED || state == REJECTED || state == PENDING),
                 world.now().wall().plusMillis(tasks.size()),
                 /* onOverlay= */ false));
+    }
+
+    /** Lets the agent on the task's host list the task's container, and report it if that agent is a peer. */
+    private void reportContainer(SwarmTask task, boolean ready) {
+        var container = new TaskContainer(
+                "container",
+                task.id(),
+                task.serviceId(),
+                task.serviceId(),
+                task.nodeId().orElseThrow(),
+                /* paused= */ false,
+                DataLocation.NONE,
+                /* hasAnonymousVolume= */ false,
+                ready);
+        World onHost = WorldFixtures.withQueryResult(
+                world, new Query.ListTaskContainers(), new ApiReply.Ok<>(List.of(container)));
+        if (task.isOn("n1")) {
+            world = onHost;
+            return;
+        }
+        var peer = KnownPeers.Peer.of(AgentReportFactory.create("h2", onHost), world.now());
+        world = world.update(new Observation.Tick(
+                world.now(), new KnownPeers(false, 2, List.of(peer), Set.of("h1", "h2"), Map.of())));
     }
 
     /** Lets the agent poll Docker for about that many seconds. */

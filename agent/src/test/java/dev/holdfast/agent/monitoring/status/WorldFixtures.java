@@ -13,7 +13,6 @@ import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
-import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.core.world.Query;
@@ -81,7 +80,7 @@ public final class WorldFixtures {
     /** Returns the world one second later, when the query has returned the given result. */
     public static <T> World withQueryResult(World world, Query<T> query, T result) {
         Timestamp now = world.now().plus(Duration.ofSeconds(1));
-        return world.update(new Observation.Tick(now, KnownPeers.DISABLED))
+        return world.update(new Observation.Tick(now, world.peers()))
                 .update(new Observation.QueryCompleted<>(query, result, now, now));
     }
 

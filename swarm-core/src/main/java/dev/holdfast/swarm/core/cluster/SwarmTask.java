@@ -81,6 +81,11 @@ public record SwarmTask(
         return new SwarmTask(id, serviceId, nodeId, slot, desiredState, state, error, time, onOverlay);
     }
 
+    /** Returns a copy with another state. */
+    public SwarmTask withState(TaskState actual) {
+        return new SwarmTask(id, serviceId, nodeId, slot, desiredState, actual, error, timestamp, onOverlay);
+    }
+
     /** Returns a key that a task shares with its replacements within one service. */
     public String slotKey() {
         return slot == 0 ? nodeId.orElse("unassigned") : Integer.toString(slot);

@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
  * @param paused whether the container is suspended by {@code docker pause}
  * @param data where the container's mounts store their data
  * @param hasAnonymousVolume whether the container has an anonymous volume, which Docker deletes together with it
+ * @param ready whether the container is passing its health check, or has none
  */
 public record TaskContainer(
         String containerId,
@@ -25,7 +26,16 @@ public record TaskContainer(
         String nodeId,
         boolean paused,
         DataLocation data,
-        boolean hasAnonymousVolume) {
+        boolean hasAnonymousVolume,
+        boolean ready) {
+
+    /** Returns the IDs of the tasks whose containers are not {@link #ready}. */
+    public static Set<String> unreadyTaskIds(List<TaskContainer> containers) {
+        return containers.stream()
+                .filter(container -> !container.ready())
+                .map(TaskContainer::taskId)
+                .collect(Collectors.toSet());
+    }
 
     /** Returns where each service stores its data, by service ID. Services without data are omitted. */
     public static Map<String, DataLocation> dataByService(List<TaskContainer> containers) {

@@ -13,7 +13,6 @@ import dev.holdfast.swarm.core.services.TaskHistory;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -199,7 +198,8 @@ public final class ServiceFindings {
     }
 
     private static List<SwarmTask> tasksOf(SwarmService service, World world) {
-        return SwarmTask.byService(world.workload().orElseThrow().tasks()).apply(service);
+        return SwarmTask.byService(world.workloadWithHealth().orElseThrow().tasks())
+                .apply(service);
     }
 
     /** Returns whether the service is not meant to run all the time. One that publishes a port is a server. */
@@ -296,11 +296,10 @@ public final class ServiceFindings {
     }
 
     private static boolean hasRunningTask(String name, World world) {
-        TaskMap taskMap = world.persistentState().taskMap();
         Set<String> readyNodes = world.docker().snapshot().orElseThrow().readyNodeIds();
-        return taskMap.findService(name)
-                .filter(service -> !Collections.disjoint(service.runningOn(), readyNodes))
-                .isPresent();
+        return servicesNamed(name, world)
+                .flatMap(service -> tasksOf(service, world).stream())
+                .anyMatch(task -> task.isRunning() && task.isOnAnyOf(readyNodes));
     }
 
     /**

@@ -81,7 +81,8 @@ public final class AgentReportFactory {
         return new AgentReport.Containers(
                 listsServices ? containers.map(TaskContainer::serviceIds) : Optional.empty(),
                 containers.map(TaskContainer::dataByService),
-                world.sharedVolumes().keySet());
+                world.sharedVolumes().keySet(),
+                TaskContainer.unreadyTaskIds(world.containers()));
     }
 
     private static AgentReport.Healing healing(World world) {

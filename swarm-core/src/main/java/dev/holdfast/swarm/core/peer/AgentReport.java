@@ -71,15 +71,18 @@ public record AgentReport(
      * @param dataLocations where the containers store their data, by service ID, if that is known
      * @param sharedVolumes the cases, current or recent, in which two containers of one service used the same local
      *     data at the same time
+     * @param unreadyTasks the IDs of the tasks whose containers have a health check and are not passing it
      */
     public record Containers(
             Optional<Set<String>> runningServices,
             Optional<Map<String, DataLocation>> dataLocations,
-            Set<SharedVolume> sharedVolumes) {
-        public static final Containers EMPTY = new Containers(Optional.empty(), Optional.empty(), Set.of());
+            Set<SharedVolume> sharedVolumes,
+            Set<String> unreadyTasks) {
+        public static final Containers EMPTY = new Containers(Optional.empty(), Optional.empty(), Set.of(), Set.of());
         public static final int MAX_SERVICES = 200;
         private static final int MAX_DATA_LOCATIONS = 60;
         private static final int MAX_SHARED_VOLUMES = 20;
+        private static final int MAX_UNREADY_TASKS = 20;
 
         public Containers {
             runningServices = runningServices.filter(ids -> ids.size() <= MAX_SERVICES);
@@ -89,6 +92,8 @@ public record AgentReport(
                             .thenComparing(SharedVolume::serviceId))
                     .limit(MAX_SHARED_VOLUMES)
                     .collect(Collectors.toSet());
+            unreadyTasks =
+                    unreadyTasks.stream().sorted().limit(MAX_UNREADY_TASKS).collect(Collectors.toSet());
         }
 
         /** Limits the number of entries, dropping shared data before local data. */

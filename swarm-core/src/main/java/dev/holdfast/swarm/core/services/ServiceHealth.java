@@ -69,7 +69,7 @@ public record ServiceHealth(
     }
 
     private static Optional<ServiceHealth> ofManager(World world, SwarmSnapshot snapshot) {
-        Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
+        Workload workload = world.workloadWithHealth().orElse(null);
         if (workload == null) {
             return withoutServiceList(world, snapshot);
         }

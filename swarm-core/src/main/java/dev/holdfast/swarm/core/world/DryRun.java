@@ -148,7 +148,10 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 seesLeader ? realWorld.persistentState().raftState().version() : actual.stateVersion(),
                 /* lastLogIndex= */ 0);
         AgentReport.Containers containers = new AgentReport.Containers(
-                Optional.of(runningServices), actual.containers().dataLocations(), Set.of());
+                Optional.of(runningServices),
+                actual.containers().dataLocations(),
+                Set.of(),
+                /* unreadyTasks= */ Set.of());
         AgentReport.Healing healing = new AgentReport.Healing(
                 actual.healing().policy(),
                 /* intent= */ Optional.empty(),

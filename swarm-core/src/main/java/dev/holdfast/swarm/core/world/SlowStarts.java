@@ -48,7 +48,7 @@ public record SlowStarts(Map<String, Series> bySlot) {
 
     /** Returns the state after the services have been listed. */
     SlowStarts update(World world) {
-        Workload workload = world.workload().orElse(null);
+        Workload workload = world.workloadWithHealth().orElse(null);
         if (workload == null) {
             return this;
         }

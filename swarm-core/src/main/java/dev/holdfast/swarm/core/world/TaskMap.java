@@ -364,7 +364,7 @@ public record TaskMap(
      * Returns the nodes with a starting task. The result is empty if one of the service's tasks has failed recently,
      * because the new task may never run either.
      */
-    private static Set<String> startingNodes(List<SwarmTask> tasks) {
+    public static Set<String> startingNodes(List<SwarmTask> tasks) {
         Instant latest = tasks.stream()
                 .map(SwarmTask::timestamp)
                 .reduce(Instant.EPOCH, BinaryOperator.maxBy(Instant::compareTo));

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,6 +55,9 @@ public record World(
         DockerState docker,
         PersistentState persistentState,
         TransientState transientState) {
+
+    /** How long a peer's report of its containers' health stays valid. This outlasts a restart of its agent. */
+    private static final Duration HEALTH_REPORT_MAX_AGE = Duration.ofMinutes(1);
 
     /** Returns the world of an agent that has just started. */
     public static World initial(Timestamp now, SwarmConfig config, PersistentState saved) {
@@ -161,6 +165,20 @@ public record World(
     /** Returns the services and their tasks, if there is a leader and they have been listed. */
     public Optional<Workload> workload() {
         return hasLeader() ? successfulResult(new Query.ListServices()) : Optional.empty();
+    }
+
+    /**
+     * Returns the {@link #workload} for status and alerts, in which a task counts as starting for as long as the agent
+     * on its host reports that it is not passing its health check.
+     *
+     * <p>Swarm normally does the same. However, if a node receives a starting task again, as it does after a leader
+     * election, it reports the task as running at once ({@code controller.Start} in Moby).
+     */
+    public Optional<Workload> workloadWithHealth() {
+        Set<String> unready = new HashSet<>(TaskContainer.unreadyTaskIds(containers()));
+        peerReports(HEALTH_REPORT_MAX_AGE)
+                .forEach(report -> unready.addAll(report.containers().unreadyTasks()));
+        return workload().map(workload -> workload.withStartingTasks(unready));
     }
 
     /** Returns the service containers on this host, or an empty list if Docker has not listed them. */

@@ -199,7 +199,8 @@ final class DataFixture {
                 /* nodeId= */ "m1",
                 /* paused= */ false,
                 /* data= */ DataLocation.NONE,
-                /* hasAnonymousVolume= */ unnamedVolume && task.serviceId().equals(serviceId));
+                /* hasAnonymousVolume= */ unnamedVolume && task.serviceId().equals(serviceId),
+                /* ready= */ true);
     }
 
     /** Loses the leader and all other nodes. Also restarts the agent, so that only its persistent state remains. */
@@ -234,14 +235,20 @@ final class DataFixture {
     /** Receives a report in which the host's agent lists the services that run on the given node. */
     DataFixture agentReportsRunning(int hostNumber, String nodeId, String... services) {
         var containers = new AgentReport.Containers(
-                Optional.of(Set.of(services)), /* dataLocations= */ Optional.empty(), Set.of());
+                Optional.of(Set.of(services)),
+                /* dataLocations= */ Optional.empty(),
+                Set.of(),
+                /* unreadyTasks= */ Set.of());
         return receiveReport(hostNumber, nodeId, containers);
     }
 
     /** Receives a report of where the host stores the data of db. */
     DataFixture agentReportsData(int hostNumber, DataLocation location) {
         var containers = new AgentReport.Containers(
-                /* runningServices= */ Optional.empty(), Optional.of(Map.of("db", location)), Set.of());
+                /* runningServices= */ Optional.empty(),
+                Optional.of(Map.of("db", location)),
+                Set.of(),
+                /* unreadyTasks= */ Set.of());
         return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 

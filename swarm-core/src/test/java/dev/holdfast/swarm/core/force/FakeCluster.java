@@ -528,7 +528,8 @@ final class FakeCluster {
                 task.nodeId().orElseThrow(),
                 /* paused= */ false,
                 DataLocation.NONE,
-                /* hasAnonymousVolume= */ false);
+                /* hasAnonymousVolume= */ false,
+                /* ready= */ true);
     }
 
     /** Makes every manager that has a leader report "no leader". */

@@ -94,7 +94,8 @@ class NodeReturnTest {
 
     private RecoveryFixture agentReports(String... runningServices) {
         AgentReport worker = WorldBuilder.report(4, SwarmState.WORKER);
-        var containers = new AgentReport.Containers(Optional.of(Set.of(runningServices)), Optional.empty(), Set.of());
+        var containers = new AgentReport.Containers(
+                Optional.of(Set.of(runningServices)), Optional.empty(), Set.of(), /* unreadyTasks= */ Set.of());
         host.builder.receiveReports(
                 new AgentReport("a4", false, worker.swarm(), containers, worker.healing(), worker.serving()));
         return host;
@@ -584,7 +585,8 @@ class NodeReturnTest {
 
     /** Makes the agent of a worker report its running services, and ask for a drain to restart Docker. */
     private RecoveryFixture workerAsksForDrain(String... runningServices) {
-        var containers = new AgentReport.Containers(Optional.of(Set.of(runningServices)), Optional.empty(), Set.of());
+        var containers = new AgentReport.Containers(
+                Optional.of(Set.of(runningServices)), Optional.empty(), Set.of(), /* unreadyTasks= */ Set.of());
         return asksForDrain(WorldBuilder.report(4, SwarmState.WORKER), containers);
     }
 

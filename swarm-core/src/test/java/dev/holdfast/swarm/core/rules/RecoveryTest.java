@@ -524,8 +524,8 @@ class RecoveryTest {
 
     private void workerReports(boolean needsRestart) {
         AgentReport worker = WorldBuilder.report(4, SwarmState.WORKER);
-        var noTasks =
-                new AgentReport.Containers(Optional.of(Set.of()), /* dataLocations= */ Optional.empty(), Set.of());
+        var noTasks = new AgentReport.Containers(
+                Optional.of(Set.of()), /* dataLocations= */ Optional.empty(), Set.of(), /* unreadyTasks= */ Set.of());
         var healing = new AgentReport.Healing(
                 HealMode.GUARDED,
                 /* intent= */ Optional.empty(),

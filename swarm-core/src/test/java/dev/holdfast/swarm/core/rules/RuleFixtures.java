@@ -36,7 +36,15 @@ final class RuleFixtures {
     /** Returns the container c1 of task t1, which belongs to the given service and runs on node m1. */
     static TaskContainer localContainer(String service, boolean paused) {
         return new TaskContainer(
-                "c1", "t1", service, service, "m1", paused, DataLocation.NONE, /* hasAnonymousVolume= */ false);
+                "c1",
+                "t1",
+                service,
+                service,
+                "m1",
+                paused,
+                DataLocation.NONE,
+                /* hasAnonymousVolume= */ false,
+                /* ready= */ true);
     }
 
     static WorldBuilder worldWithoutServices() {
