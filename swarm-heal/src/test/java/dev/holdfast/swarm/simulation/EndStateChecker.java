@@ -311,7 +311,8 @@ final class EndStateChecker {
         if (!scenario.has(Scenario.Trait.STANDALONE)) {
             return;
         }
-        // Docker cannot attach the container on a drained node, and an agent must not end an operator's drain.
+        // Docker cannot attach the container on a drained node, so it is checked after the operator has ended the
+        // drain.
         boolean isLeftStopped = !docker.standaloneRunning && !node.isDrainedByOperator();
         if (isLeftStopped || docker.stoppedContainerRunning) {
             addViolation(

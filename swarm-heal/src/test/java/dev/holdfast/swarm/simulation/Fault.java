@@ -71,7 +71,7 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
         STALE_LINK,
         /** Docker rejects every change except forcing a new cluster. */
         CHANGES_REJECTED,
-        /** An operator drains the node permanently. */
+        /** An operator drains the node, and leaves it drained until all other faults have ended. */
         DRAIN,
         /** The Docker daemon drops out of the overlay gossip until it is restarted. */
         GOSSIP_LOST,

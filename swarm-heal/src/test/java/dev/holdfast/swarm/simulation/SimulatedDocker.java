@@ -160,6 +160,9 @@ final class SimulatedDocker {
     /** Whether the daemon has a record of a timed-out attempt to attach the standalone container to its network. */
     boolean standaloneAttachTimedOut;
 
+    /** Whether the standalone container has failed to attach to its network, and has not run since. */
+    boolean standaloneAwaitsNetwork;
+
     Instant standaloneStarted;
 
     /** When each leftover VXLAN link went down, by interface index. */
@@ -293,6 +296,7 @@ final class SimulatedDocker {
         awaitingFirstLeader = true;
         startCount++;
         standaloneAttachTimedOut = !standaloneRunning && isPausedOrDrained();
+        standaloneAwaitsNetwork |= standaloneAttachTimedOut;
         forced = Forced.NO;
         reportsNoLeaderAt = simulation.time.now() + simulation.randomMillis(10_000, 21_000);
         startNetwork();

@@ -545,7 +545,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         STANDALONE,
                         docker.standaloneRunning,
                         /* startsWithDaemon= */ true,
-                        /* awaitsNetwork= */ false,
+                        docker.standaloneAwaitsNetwork,
                         docker.standaloneAttachTimedOut,
                         docker.standaloneStarted),
                 new StandaloneContainer(
@@ -598,9 +598,11 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         }
         if (docker.isPausedOrDrained()) {
             docker.standaloneAttachTimedOut = true;
+            docker.standaloneAwaitsNetwork = true;
             return ATTACH_FAILED;
         }
         docker.standaloneRunning = true;
+        docker.standaloneAwaitsNetwork = false;
         docker.standaloneStarted = host.wallClock();
         return DONE;
     }

@@ -60,6 +60,26 @@ final class SimulatedOperator {
         }
     }
 
+    /** Ends the operator's drain of each node whose standalone container is stopped. Returns whether there was one. */
+    boolean activateNodesWithStoppedContainer() {
+        boolean activated = false;
+        for (SimulatedHost host : simulation.hosts) {
+            RaftBranch branch = host.docker.branch;
+            Optional<RaftStore.Node> drained =
+                    host.docker.findNodeIn(branch).filter(RaftStore.Node::isDrainedByOperator);
+            if (simulation.scenario.has(Scenario.Trait.STANDALONE)
+                    && !host.docker.standaloneRunning
+                    && drained.isPresent()
+                    && branch.leader != null) {
+                branch.store = branch.store.with(drained.get().withLabel(RaftStore.Node.OPERATOR_DRAIN, false));
+                branch.drainedByOperator.remove(host);
+                simulation.recordActivity();
+                activated = true;
+            }
+        }
+        return activated;
+    }
+
     /**
      * Makes a manager leave and join again. The operator restores the node's label and its container's network, but
      * leaves the old node entry in Raft for the agents to remove.

@@ -127,7 +127,8 @@ final class Simulation implements AutoCloseable {
 
     /**
      * Injects the faults, waits until the cluster has settled, and checks the end state. Then ends the permanent
-     * faults, and waits and checks again.
+     * faults, and waits and checks again. If the operator's drain keeps a standalone container from starting, a third
+     * phase ends that drain.
      *
      * @return the first violation that has no exemption
      */
@@ -172,7 +173,7 @@ final class Simulation implements AutoCloseable {
         endStateChecker.findViolations(allFaultsEnded).forEach(this::report);
         List.copyOf(activeFaults).forEach(this::endFault);
         lastFaultChangeAt = time.now();
-        return failure == null && !allFaultsEnded;
+        return failure == null && (!allFaultsEnded || operator.activateNodesWithStoppedContainer());
     }
 
     /** How far the cluster has recovered since the last fault began or ended. */

@@ -141,6 +141,14 @@ class SwarmSimulationTest {
                         "CALLS RESTART", "CALLS CLEAR_ATTACHMENT", "CALLS ACTIVATE m1", "CALLS START_CONTAINER");
     }
 
+    @Test
+    void startsStandaloneContainerOnlyAfterTheOperatorHasActivatedItsNode() {
+        Scenario scenario = readScenario("standalone-container-on-drained-node");
+
+        assertNoViolation(scenario);
+        assertThat(SimulationRunner.trace(scenario, AGENTS)).containsOnlyOnce("CALLS START_CONTAINER");
+    }
+
     static Stream<Scenario> regressions() {
         return readParagraphs("regressions").map(ScenarioFormat::parse);
     }

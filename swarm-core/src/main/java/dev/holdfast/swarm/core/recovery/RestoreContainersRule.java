@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -24,8 +25,8 @@ import java.util.Optional;
  * overlay network exists ({@code restartSwarmContainers} in Moby). It also starts a stopped container with the restart
  * policy {@code always}, which may take the port or the volume of the service that has replaced it.
  *
- * <p>After a power outage, that single attempt also fails if the Swarm has no leader yet. This rule then starts the
- * container once there is a leader.
+ * <p>After a power outage, that single attempt also fails if the Swarm has no leader yet, and it always fails on a
+ * paused or drained node. This rule then starts the container once there is a leader and the node is active.
  */
 public final class RestoreContainersRule implements Rule {
 
@@ -36,9 +37,9 @@ public final class RestoreContainersRule implements Rule {
         for (StandaloneContainer current :
                 world.successfulResult(new Query.ListStandaloneContainers()).orElse(List.of())) {
             // "previous" is null unless this agent has recently restarted Docker and has yet to restore the container.
-            // Without it, only a start that has failed for lack of a leader is repeated.
+            // Without it, only a start that has failed for lack of its network is repeated.
             StandaloneContainer previous = before.get(current.id());
-            if (previous == null && current.awaitsNetwork() && hasJustFoundLeader(world)) {
+            if (previous == null && current.awaitsNetwork() && hasJustBecomeAttachable(world)) {
                 planStart(current, Reason.STARTED_TOO_EARLY, RequiredPolicy.AT_LEAST_MANUAL, world)
                         .ifPresent(actions::addLast);
             }
@@ -71,8 +72,10 @@ public final class RestoreContainersRule implements Rule {
             return Optional.of(new Plan.Act(
                     new Operation.ClearAttachment(container.id()), Reason.STARTED_TOO_EARLY, policy, container.name()));
         }
-        if (Recovery.isInProgress(world)) {
-            // A start can block for 20 s, so the node's recovery finishes first.
+        boolean cannotAttach = container.awaitsNetwork()
+                && world.self().filter(self -> !takesTasks(self)).isPresent();
+        if (cannotAttach || Recovery.isInProgress(world)) {
+            // A start can block other repairs for 20 s, so it waits until the node is active and has recovered.
             return Optional.empty();
         }
         return Optional.of(
@@ -84,7 +87,21 @@ public final class RestoreContainersRule implements Rule {
         boolean restores = !Recovery.containersBeforeRestart(world).isEmpty();
         Duration interval = restores ? Timing.POLL_NORMAL : Timing.POLL_IDLE;
         PollRequest request = new PollRequest(new Query.ListStandaloneContainers(), interval);
-        return restores || hasJustFoundLeader(world) ? List.of(request) : List.of();
+        return restores || hasJustBecomeAttachable(world) ? List.of(request) : List.of();
+    }
+
+    /** Returns whether this node has recently found a leader or been activated. Only a manager can tell the latter. */
+    private static boolean hasJustBecomeAttachable(World world) {
+        return hasJustFoundLeader(world)
+                || world.self()
+                        .filter(RestoreContainersRule::takesTasks)
+                        .map(world.transientState().nodeTimers()::unchangedSince)
+                        .filter(since -> since.isYoungerThan(Timing.SIDE_EFFECTS, world.now()))
+                        .isPresent();
+    }
+
+    private static boolean takesTasks(SwarmNode node) {
+        return node.isActive() && !node.isCordoned();
     }
 
     /**
