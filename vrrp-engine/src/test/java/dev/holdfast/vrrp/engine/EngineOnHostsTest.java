@@ -460,14 +460,40 @@ class EngineOnHostsTest extends TwoEngines {
                 assertThat(two.rejectedByInterface().join().get("eth0")).containsKey(RejectReason.UNKNOWN_VRID));
     }
 
+    /** Uses the default interval, because with a shorter one, a brief stall of a busy machine causes a failover. */
     @Test
-    void blocksFloodingSenderAndStillHearsMaster() throws Exception {
-        electFirst();
-        floodUntilMostIsDropped(two, "10.77.0.13");
-        long heard = status(two).advertsReceived();
-        await().until(() -> status(two).advertsReceived() > heard + 3);
+    void blocksFloodingSenderAndStillHearsMaster() {
+        Engines.apply(
+                        one,
+                        List.of(spec().priority(200).v3(Duration.ofSeconds(1)).build()))
+                .join();
+        awaitState(one, VrrpState.MASTER);
+        Engines.apply(
+                        two,
+                        List.of(spec().priority(100).v3(Duration.ofSeconds(1)).build()))
+                .join();
+
+        // A block expires by itself, so repeat the flood until an advertisement has provably arrived during one.
+        await().atMost(Duration.ofSeconds(100)).untilAsserted(() -> {
+            floodUntilMostIsDropped(two, "10.77.0.13");
+            // Once an advertisement has been read, so have the packets that were queued before it.
+            awaitAdvertisement(two);
+            long rejected = countFloodPackets(two);
+            floodFrom("10.77.0.13", 1);
+            awaitAdvertisement(two);
+            assertThat(countFloodPackets(two)).isEqualTo(rejected);
+        });
 
         assertThat(second.transitions).hasSize(1);
+    }
+
+    private static void awaitAdvertisement(VrrpEngine engine) {
+        long heard = status(engine).advertsReceived();
+        await().until(() -> status(engine).advertsReceived() > heard);
+    }
+
+    private static long countFloodPackets(VrrpEngine engine) {
+        return status(engine).rejected().getOrDefault(RejectReason.VERSION, 0L);
     }
 
     /** The kernel drops what seems to come from this host itself; a socket of its own hears it once somebody claims the address. */
@@ -481,15 +507,14 @@ class EngineOnHostsTest extends TwoEngines {
     /** On a busy machine the sender can be so slow that it is no flood, and then nothing must be dropped. */
     private void floodUntilMostIsDropped(VrrpEngine victim, String source) {
         await().atMost(Duration.ofMinutes(3)).untilAsserted(() -> {
-            long before = status(victim).rejected().getOrDefault(RejectReason.VERSION, 0L);
-            floodFrom(source);
-            assertThat(status(victim).rejected().getOrDefault(RejectReason.VERSION, 0L) - before)
-                    .isBetween((long) FloodLimiter.MAX_PER_SECOND, FLOOD / 2L);
+            long before = countFloodPackets(victim);
+            floodFrom(source, FLOOD);
+            assertThat(countFloodPackets(victim) - before).isBetween((long) FloodLimiter.MAX_PER_SECOND, FLOOD / 2L);
         });
     }
 
     /** Host 13 claims the address and sends adverts that have no version. */
-    private void floodFrom(String address) throws Exception {
+    private void floodFrom(String address, int packets) throws Exception {
         net.inside(13, () -> {
             NetworkInterface link = NetworkInterface.getByName("eth0");
             IpAddress source = IpAddress.parse(address);
@@ -502,7 +527,7 @@ class EngineOnHostsTest extends TwoEngines {
                 datagram.set(ValueLayout.JAVA_BYTE, Ipv4Header.MIN_LENGTH + 1, (byte) 51);
                 MemorySegment message = Layouts.message(arena, datagram, Layouts.sockaddrIn(arena, group));
                 Libc libc = new Libc(arena);
-                for (int i = 0; i < FLOOD; i++) {
+                for (int i = 0; i < packets; i++) {
                     if (i % 1000 == 0) {
                         arp.announce(link.getIndex(), link.getHardwareAddress(), source);
                     }
