@@ -143,7 +143,7 @@ class IncidentsTest {
                 .last(InstanceOfAssertFactories.STRING)
                 .startsWith(RESOLVED);
         assertThat(messages.getFirst().text())
-                .containsPattern("(forcing|and then force|before it forces) a new cluster")
+                .containsPattern("(forcing|and then force|before it forces) a new cluster|m3 is recovering the Swarm")
                 .contains("Check that m1 and m2 are up and reachable");
         assertThat(messages.toString()).contains("m1 is reachable again after", "m2 is reachable again after");
     }
