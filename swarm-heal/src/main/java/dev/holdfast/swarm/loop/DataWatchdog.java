@@ -92,7 +92,7 @@ public record DataWatchdog(
         }
         // This node is the only Raft member now, so a node without a manager entry is any other node.
         List<SwarmNode> unguarded = snapshot.nodes().stream()
-                .filter(node -> node.manager().isEmpty() && node.isActive() && !node.isCordoned())
+                .filter(node -> node.manager().isEmpty() && node.acceptsTasks())
                 .filter(Writers.of(workload)::existOn)
                 .toList();
         if (clock.timestamp().isBefore(pauseAt)) {

@@ -193,7 +193,7 @@ class RealDockerTest {
             daemon.docker("swarm", "init", "--advertise-addr=10.99.0.1");
             String node = daemon.docker("node", "ls", "-q");
             daemon.docker("network", "create", "-d", "overlay", "--attachable", "net");
-            daemon.docker(("run -d --name=lone" + sleeper).split(" "));
+            daemon.docker(("run -d --name=lone --restart=unless-stopped" + sleeper).split(" "));
             daemon.docker("kill", "lone");
             daemon.docker("node", "update", "--availability=drain", node);
             daemon.docker(
@@ -205,7 +205,7 @@ class RealDockerTest {
             if (clearedInTime) {
                 assertThat(services.clearAttachment("lone")).isEqualTo(new ApiReply.Ok<>("done"));
                 assertThat(services.listStandaloneContainers().describe())
-                        .contains("running=false", "attachTimedOut=false");
+                        .contains("running=false", "awaitsNetwork=true", "attachTimedOut=false");
             }
             daemon.docker("node", "update", "--availability=active", node);
             await().atMost(Duration.ofSeconds(60))

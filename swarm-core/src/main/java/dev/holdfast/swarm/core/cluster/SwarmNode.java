@@ -146,6 +146,11 @@ public record SwarmNode(
         return isCordoned() && !isDrainedByHoldfast();
     }
 
+    /** Returns whether neither the operator nor Holdfast has paused or drained the node. */
+    public boolean acceptsTasks() {
+        return isActive() && !isCordoned();
+    }
+
     /** Returns whether Holdfast has drained or paused the node, so that it takes no new tasks. */
     public boolean isCordoned() {
         return isDrainedByHoldfast() || traits.attributes().containsKey("node.labels." + PAUSED);

@@ -81,7 +81,7 @@ public record SwarmTask(
         return new SwarmTask(id, serviceId, nodeId, slot, desiredState, state, error, time, onOverlay);
     }
 
-    /** Returns a copy with another state. */
+    /** Returns a copy with the given state. */
     public SwarmTask withState(TaskState actual) {
         return new SwarmTask(id, serviceId, nodeId, slot, desiredState, actual, error, timestamp, onOverlay);
     }

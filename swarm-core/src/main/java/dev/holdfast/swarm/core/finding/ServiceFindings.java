@@ -198,8 +198,9 @@ public final class ServiceFindings {
     }
 
     private static List<SwarmTask> tasksOf(SwarmService service, World world) {
-        return SwarmTask.byService(world.workloadWithHealth().orElseThrow().tasks())
-                .apply(service);
+        return world.workloadWithHealth().orElseThrow().tasks().stream()
+                .filter(task -> task.serviceId().equals(service.id()))
+                .toList();
     }
 
     /** Returns whether the service is not meant to run all the time. One that publishes a port is a server. */

@@ -59,7 +59,7 @@ public enum Action implements LabeledEnum {
             Operation.ClearAttachment.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
     /**
      * Starts a standalone container that was left stopped by a restart of Docker, or that Docker failed to start
-     * because the Swarm had no leader yet.
+     * because the Swarm had no leader yet or the node was paused or drained.
      */
     START_CONTAINER(Operation.StartContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
     /**

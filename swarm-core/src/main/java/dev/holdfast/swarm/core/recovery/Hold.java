@@ -36,8 +36,6 @@ public record Hold(HoldReason reason, Availability availability, Optional<Timest
      * and it does not matter whether Holdfast or an operator has changed the node's availability.
      */
     boolean isInEffectOn(SwarmNode node) {
-        // isCordoned() covers a pause or drain by Holdfast, and !isActive() one by an operator. Neither implies the
-        // other, because isActive() reflects only the operator's choice.
-        return availability == Availability.DRAIN ? node.isDrained() : node.isCordoned() || !node.isActive();
+        return availability == Availability.DRAIN ? node.isDrained() : !node.acceptsTasks();
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.recovery;
 
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -37,9 +38,9 @@ public final class RestoreContainersRule implements Rule {
         for (StandaloneContainer current :
                 world.successfulResult(new Query.ListStandaloneContainers()).orElse(List.of())) {
             // "previous" is null unless this agent has recently restarted Docker and has yet to restore the container.
-            // Without it, only a start that has failed for lack of its network is repeated.
+            // Without it, a start is retried only if it failed because the network was unavailable.
             StandaloneContainer previous = before.get(current.id());
-            if (previous == null && current.awaitsNetwork() && hasJustBecomeAttachable(world)) {
+            if (previous == null && current.awaitsNetwork() && shouldRetryFailedStarts(world)) {
                 planStart(current, Reason.STARTED_TOO_EARLY, RequiredPolicy.AT_LEAST_MANUAL, world)
                         .ifPresent(actions::addLast);
             }
@@ -67,13 +68,19 @@ public final class RestoreContainersRule implements Rule {
     private static Optional<Plan.Act> planStart(
             StandaloneContainer container, Reason reason, RequiredPolicy policy, World world) {
         if (container.attachTimedOut()) {
+            if (world.self()
+                    .filter(self -> self.availability() == Availability.PAUSE)
+                    .isPresent()) {
+                // The tasks on a paused node keep the network up, so the step would end in another timeout.
+                return Optional.empty();
+            }
             // This step is quick, and works best before the node is activated and its tasks bring up the network. It
             // has its own reason, because a successful step for CHANGED_BY_RESTART marks the container as restored.
             return Optional.of(new Plan.Act(
                     new Operation.ClearAttachment(container.id()), Reason.STARTED_TOO_EARLY, policy, container.name()));
         }
         boolean cannotAttach = container.awaitsNetwork()
-                && world.self().filter(self -> !takesTasks(self)).isPresent();
+                && world.self().filter(self -> !self.acceptsTasks()).isPresent();
         if (cannotAttach || Recovery.isInProgress(world)) {
             // A start can block other repairs for 20 s, so it waits until the node is active and has recovered.
             return Optional.empty();
@@ -87,21 +94,17 @@ public final class RestoreContainersRule implements Rule {
         boolean restores = !Recovery.containersBeforeRestart(world).isEmpty();
         Duration interval = restores ? Timing.POLL_NORMAL : Timing.POLL_IDLE;
         PollRequest request = new PollRequest(new Query.ListStandaloneContainers(), interval);
-        return restores || hasJustBecomeAttachable(world) ? List.of(request) : List.of();
+        return restores || shouldRetryFailedStarts(world) ? List.of(request) : List.of();
     }
 
-    /** Returns whether this node has recently found a leader or been activated. Only a manager can tell the latter. */
-    private static boolean hasJustBecomeAttachable(World world) {
+    /** Returns whether this node has recently found a leader or been activated. Only a manager can see its own availability. */
+    private static boolean shouldRetryFailedStarts(World world) {
         return hasJustFoundLeader(world)
                 || world.self()
-                        .filter(RestoreContainersRule::takesTasks)
+                        .filter(SwarmNode::acceptsTasks)
                         .map(world.transientState().nodeTimers()::unchangedSince)
                         .filter(since -> since.isYoungerThan(Timing.SIDE_EFFECTS, world.now()))
                         .isPresent();
-    }
-
-    private static boolean takesTasks(SwarmNode node) {
-        return node.isActive() && !node.isCordoned();
     }
 
     /**

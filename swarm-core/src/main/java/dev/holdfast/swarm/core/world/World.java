@@ -56,7 +56,7 @@ public record World(
         PersistentState persistentState,
         TransientState transientState) {
 
-    /** How long a peer's report of its containers' health stays valid. This outlasts a restart of its agent. */
+    /** How long a silent peer's last report of its containers' health stays valid. */
     private static final Duration HEALTH_REPORT_MAX_AGE = Duration.ofMinutes(1);
 
     /** Returns the world of an agent that has just started. */
@@ -171,8 +171,8 @@ public record World(
      * Returns the {@link #workload} for status and alerts, in which a task counts as starting for as long as the agent
      * on its host reports that it is not passing its health check.
      *
-     * <p>Swarm normally does the same. However, if a node receives a starting task again, as it does after a leader
-     * election, it reports the task as running at once ({@code controller.Start} in Moby).
+     * <p>Swarm's own state is not enough. If Swarm resends a starting task to its node, as it does after a leader
+     * election, the node reports the task as running at once ({@code controller.Start} in Moby).
      */
     public Optional<Workload> workloadWithHealth() {
         Set<String> unready = new HashSet<>(TaskContainer.unreadyTaskIds(containers()));
