@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.recovery;
 
-import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -68,9 +67,10 @@ public final class RestoreContainersRule implements Rule {
     private static Optional<Plan.Act> planStart(
             StandaloneContainer container, Reason reason, RequiredPolicy policy, World world) {
         if (container.attachTimedOut()) {
-            if (world.self()
-                    .filter(self -> self.availability() == Availability.PAUSE)
-                    .isPresent()) {
+            boolean isPaused = world.self()
+                    .filter(self -> !self.acceptsTasks() && !self.isDrained())
+                    .isPresent();
+            if (isPaused && !world.containers().isEmpty()) {
                 // The tasks on a paused node keep the network up, so the step would end in another timeout.
                 return Optional.empty();
             }
@@ -97,7 +97,10 @@ public final class RestoreContainersRule implements Rule {
         return restores || shouldRetryFailedStarts(world) ? List.of(request) : List.of();
     }
 
-    /** Returns whether this node has recently found a leader or been activated. Only a manager can see its own availability. */
+    /**
+     * Returns whether this node has recently found a leader or been activated. Only a manager can see its own
+     * availability.
+     */
     private static boolean shouldRetryFailedStarts(World world) {
         return hasJustFoundLeader(world)
                 || world.self()

@@ -13,8 +13,10 @@ import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Overlay;
+import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -314,6 +316,29 @@ class RecoveryTest {
 
         assertThat(host.withReachableManagers(3).runSeconds(10).actionLog())
                 .isEqualTo("clear-attachment proxy; start-container proxy");
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # paused by Holdfast, node runs a task, expected plan
+            true,                 true,             nothing-to-do nothing-to-repair
+            false,                true,             nothing-to-do nothing-to-repair
+            true,                 false,            clear-attachment started-too-early
+            false,                false,            clear-attachment started-too-early
+            """)
+    void clearsATimedOutAttachmentOnAPausedNodeOnlyIfNoTaskRuns(boolean byHoldfast, boolean runsTask, String plan) {
+        bootWithoutLeader();
+        host.proxy = RecoveryFixture.unattachedProxyContainer(/* attachTimedOut= */ true);
+        NodeBuilder self = new NodeBuilder(1).inRaft(Reachability.REACHABLE, /* isLeader= */ true);
+        host.withReachableManagers(3)
+                .putNode((byHoldfast ? self.pausedByHoldfast() : self.availability(Availability.PAUSE)).build());
+        List<TaskContainer> containers =
+                runsTask ? List.of(RuleFixtures.localContainer("web", /* paused= */ false)) : List.of();
+        host.builder
+                .stub(new Query.ListTaskContainers(), new ApiReply.Ok<>(containers))
+                .runSeconds(10);
+
+        assertThat(host.plan(Rules.RESTORE_CONTAINERS)).isEqualTo(plan);
     }
 
     @Test
