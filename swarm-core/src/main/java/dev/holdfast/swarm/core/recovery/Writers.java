@@ -45,7 +45,7 @@ public final class Writers {
      * Returns whether the service is a writer. A removed service counts as one, because a new service may use its
      * volumes.
      */
-    boolean isWriter(String serviceId) {
+    public boolean isWriter(String serviceId) {
         return findService(serviceId).map(SwarmService::localData).orElse(true);
     }
 

@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.recovery.Writers;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
@@ -162,9 +163,11 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
             return new Plan.Refuse(
                     Reason.PEER_CHANNEL_MISSING, "this node has left the Swarm and cannot ask which manager to join");
         }
-        // While an old task still runs, its replacement would start beside it on the same volume.
+        // While an old task still runs, its replacement would start beside it on the same volume. A writer's task may
+        // also be left over from an even earlier node id of this host.
+        Writers writers = Writers.of(world);
         Optional<TaskContainer> oldTask = world.containers().stream()
-                .filter(task -> task.nodeId().equals(leave.formerNode().id()) || usesLocalData(task))
+                .filter(task -> task.nodeId().equals(leave.formerNode().id()) || writers.isWriter(task.serviceId()))
                 .findFirst();
         if (oldTask.isPresent()) {
             return planStop(oldTask.get());
@@ -189,15 +192,6 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
                         Reason.JOIN_AWAITS_OLD_TASKS,
                         "if the task keeps running, run sudo docker stop " + task.containerId())
                 : new Plan.Act(stop, Reason.JOIN_AWAITS_OLD_TASKS, RequiredPolicy.ANY, task.service());
-    }
-
-    /**
-     * Returns whether the task uses local data. Such a task may be left over from an even earlier node id of this host.
-     */
-    private boolean usesLocalData(TaskContainer task) {
-        return world.persistentState().taskMap().services().stream()
-                .anyMatch(service ->
-                        service.spec().localData() && service.spec().id().equals(task.serviceId()));
     }
 
     /**

@@ -352,8 +352,26 @@ class DataSafetyTest {
     void delaysRejoinWhileOldTaskStillUsesVolume(boolean hasVolume, Reason reason) {
         swarm.localVolume = hasVolume;
         swarm.runsOn("m1").poll();
+
+        assertThat(planJoinAfterLeaving().reason()).isEqualTo(reason);
+    }
+
+    /** A stack that was removed and deployed again has new service IDs, but the same volumes. */
+    @Test
+    void delaysRejoinWhileTaskOfRemovedServiceStillRuns() {
+        swarm.runsOn("m1").poll();
+        var containers =
+                swarm.builder.world().result(new Query.ListTaskContainers()).orElseThrow();
+        swarm.serviceId = "redeployed";
+        swarm.removeTasks().poll();
+        swarm.builder.stub(new Query.ListTaskContainers(), containers);
+
+        assertThat(planJoinAfterLeaving().reason()).isEqualTo(Reason.JOIN_AWAITS_OLD_TASKS);
+    }
+
+    /** Makes the host leave the Swarm as node m9, so that its remaining containers belong to an even earlier node. */
+    private Plan planJoinAfterLeaving() {
         swarm.builder.withDocker(SwarmState.INACTIVE);
-        // The host has just left the Swarm as node m9, and a container from its even earlier node m1 still runs.
         OwnNode formerNode = new OwnNode(
                 "m9",
                 Optional.of(WorldBuilder.CLUSTER),
@@ -371,8 +389,7 @@ class DataSafetyTest {
                                 Reason.MANAGER_NOT_IN_RAFT,
                                 RequiredPolicy.AT_LEAST_MANUAL),
                         Result.SUCCESS);
-        assertThat(Rules.REJOIN.decide(swarm.builder.runSeconds(1).world()).reason())
-                .isEqualTo(reason);
+        return Rules.REJOIN.decide(swarm.builder.runSeconds(1).world());
     }
 
     /** Returns why a forced recovery would be refused, or an empty text if the forced recovery is allowed. */
