@@ -213,8 +213,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     /** Returns whether another node has yet to be paused, because Swarm may mark it {@code Down} during the restart. */
     boolean needsPause(SwarmNode node) {
         return !world.isOwnNode(node.id())
-                && node.isActive()
-                && !node.isCordoned()
+                && node.acceptsTasks()
                 && !wasDone(Action.DRAIN, node)
                 && !wasDone(Action.PAUSE, node)
                 && world.docker().isSoleManager()
