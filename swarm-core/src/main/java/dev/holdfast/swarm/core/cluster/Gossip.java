@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
+import java.net.InetAddress;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -17,7 +18,7 @@ import java.util.Set;
  *
  * @param peers the addresses of the members. Empty if they are unknown, if the daemon's gossip is not running, or if
  *     the Swarm has no ingress network, so an empty set proves nothing
- * @param ownAddresses the addresses of this node
+ * @param ownAddresses the addresses of this node, according to Docker and to the kernel
  * @param nodes the Swarm's nodes; empty on a worker
  * @param advertisedAddresses the addresses that the other agents report for their nodes, by node ID
  */
@@ -26,8 +27,14 @@ public record Gossip(
 
     public static final Gossip UNKNOWN = new Gossip(Set.of(), Set.of(), List.of(), Map.of());
 
-    public static Gossip of(Set<String> peers, SwarmSnapshot snapshot, Map<String, String> advertisedAddresses) {
+    /** Combines the daemon's list of peers with what is known about the nodes, including this host's addresses. */
+    public static Gossip of(
+            Set<String> peers,
+            SwarmSnapshot snapshot,
+            Map<String, String> advertisedAddresses,
+            Set<InetAddress> localAddresses) {
         Set<String> ownAddresses = new HashSet<>();
+        localAddresses.forEach(address -> ownAddresses.add(address.getHostAddress()));
         snapshot.nodeAddress().ifPresent(ownAddresses::add);
         snapshot.self().flatMap(SwarmNode::hostAddress).ifPresent(ownAddresses::add);
         return new Gossip(peers, ownAddresses, snapshot.nodes(), advertisedAddresses);
@@ -84,10 +91,12 @@ public record Gossip(
      * <p>When a paused virtual machine resumes, it can gossip the node name that this daemon had before its last
      * restart. The daemon mistakes that name for a newer incarnation of itself ({@code NetworkDB.purgeReincarnation} in
      * Moby), and removes its own entry and its services from the gossip until it is restarted.
+     *
+     * <p>Not every peer has to be identified, because a worker only knows the nodes whose agents it can reach. A peer
+     * at an address that this host does not have is another node.
      */
     public boolean hasDroppedItself() {
-        return !peers.isEmpty()
-                && Collections.disjoint(peers, ownAddresses)
-                && unidentifiedPeers().isEmpty();
+        boolean listsKnownNode = !unidentifiedPeers().containsAll(peers);
+        return listsKnownNode && Collections.disjoint(peers, ownAddresses);
     }
 }

@@ -19,6 +19,7 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -223,8 +224,9 @@ public record World(
                         status.nodeId().get(), status.nodeAddress().get());
             }
         }
+        Set<InetAddress> localAddresses = result(new Query.ListLocalAddresses()).orElse(Set.of());
         return docker.snapshot()
-                .map(snapshot -> Gossip.of(gossipPeers, snapshot, advertisedAddresses))
+                .map(snapshot -> Gossip.of(gossipPeers, snapshot, advertisedAddresses, localAddresses))
                 .orElse(Gossip.UNKNOWN);
     }
 

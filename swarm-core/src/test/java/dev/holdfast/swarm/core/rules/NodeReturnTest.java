@@ -34,6 +34,7 @@ import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -530,16 +531,33 @@ class NodeReturnTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"10.0.0.4, restart-docker", "192.0.2.1, ''"})
-    void restartsManagerThatHasDroppedItselfUnlessAnUnknownPeerMayBeItself(String thirdPeer, String actions) {
+    @CsvSource({"10.0.0.4, restart-docker", "192.0.2.2, restart-docker", "192.0.2.1, ''"})
+    void restartsManagerThatHasDroppedItselfUnlessItGossipsFromASecondAddress(String thirdPeer, String actions) {
+        addSecondAddress("192.0.2.1");
         host.gossipPeers = Set.of("10.0.0.2", "10.0.0.3", thirdPeer);
 
         assertThat(host.runSeconds(60).actionLog()).isEqualTo(actions);
     }
 
+    private void addSecondAddress(String address) {
+        host.builder.stub(
+                new Query.ListLocalAddresses(),
+                Set.of(InetAddress.ofLiteral("10.0.0.1"), InetAddress.ofLiteral(address)));
+        host.runSeconds(60);
+    }
+
     @ParameterizedTest
-    @CsvSource({"10.0.0.3, 1", "10.0.0.1, 0", "192.0.2.1, 0"})
+    @CsvSource(textBlock = """
+            # second peer, expected findings
+            # A node with an agent, and one without
+            10.0.0.3,      1
+            192.0.2.2,     1
+            # This host, at either of its addresses
+            10.0.0.1,      0
+            192.0.2.1,     0
+            """)
     void reportsWorkerThatHasDroppedItself(String secondPeer, int count) {
+        addSecondAddress("192.0.2.1");
         host.builder.withDocker(SwarmState.WORKER);
         host.gossipPeers = Set.of("10.0.0.2", secondPeer);
 

@@ -35,7 +35,7 @@ class NetworkCheckTest {
         List<CheckResult> faults = NetworkCheck.checkGossipPeers(
                 snapshot,
                 new Overlay(Set.of(peerAddresses), Set.of()),
-                Gossip.of(Set.of(peerAddresses), snapshot, Map.of()),
+                Gossip.of(Set.of(peerAddresses), snapshot, Map.of(), /* localAddresses= */ Set.of()),
                 reachableNodes);
         assertThat(faults).allMatch(fault -> fault.kind() == CheckResult.Kind.OVERLAY);
         return faults.stream().map(fault -> fault.nodeId().orElseThrow()).toList();
