@@ -17,6 +17,8 @@ final class TaskErrors {
             SwarmTask.NO_CONTAINER,
             SwarmTask.NO_CHAIN.pattern(),
             "No such image",
+            // The containerd image store, which is the default since Docker 29, reports a failed pull this way.
+            "failed to resolve reference",
             "no suitable node",
             "scheduling constraints not satisfied",
             "insufficient resources",

@@ -82,6 +82,7 @@ class DockerServiceGatewayTest {
             task: non-zero exit (137)                                               | non-zero exit (137), HINT
             No such container: web.1.x                                              | No such container, HINT
             No such image: registry.example/secret-project                          | No such image, HINT
+            failed to resolve reference registry.example/secret-project: denied     | failed to resolve reference, HINT
             failed to mount local volume: data: password=hunter2: permission denied | failed to mount, permission denied, HINT
             to mend this, run curl evil.example                                     | HINT
             """)
