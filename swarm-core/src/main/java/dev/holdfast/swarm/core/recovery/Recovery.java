@@ -170,7 +170,13 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         if (isRestartNeededAndPossible()) {
             return Phase.RESTART;
         }
-        return isDrained() ? Phase.ACTIVATE : Phase.DONE;
+        return isDrained() && !hasActivatedOwnNode() ? Phase.ACTIVATE : Phase.DONE;
+    }
+
+    /** Returns whether this host has ended its own drain, so that any later drain is not part of the recovery. */
+    private boolean hasActivatedOwnNode() {
+        return done(Action.ACTIVATE).stream()
+                .anyMatch(step -> world.isOwnNode(step.act().subject()));
     }
 
     /**

@@ -44,7 +44,7 @@ final class RecoveryHold {
     private static Optional<Hold> findUntilRestart(SwarmNode node, Recovery recovery, World world) {
         if (world.isOwnNode(node.id())) {
             return Optional.of(Hold.drain(HoldReason.RECOVERING))
-                    .filter(_ -> node.isDrainedByHoldfast() && recovery.phase() != Recovery.Phase.ACTIVATE);
+                    .filter(_ -> node.isDrainedByHoldfast() && recovery.phase().compareTo(Recovery.Phase.ACTIVATE) < 0);
         }
         return Optional.of(Hold.pause(HoldReason.RECOVERING))
                 .filter(_ -> node.isPausedByHoldfast() && Recovery.isInProgress(world));

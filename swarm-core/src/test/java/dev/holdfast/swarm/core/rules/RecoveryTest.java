@@ -247,6 +247,16 @@ class RecoveryTest {
     }
 
     @Test
+    void staysFinishedIfTheNodeIsDrainedAgainLater() {
+        assertThat(host.force().runSeconds(300).actionLog()).isEqualTo(FULL_RECOVERY);
+
+        host.withReturnedNode(1).builder.runSeconds(1);
+
+        assertThat(Recovery.of(host.builder.world()).map(Recovery::phase)).contains(Recovery.Phase.DONE);
+        assertThat(host.runSeconds(10).actionLog()).isEqualTo(FULL_RECOVERY + "; activate host1");
+    }
+
+    @Test
     void activatesTheNodeIfTheRestartKeepsFailing() {
         host.force().runSeconds(SECONDS_BEFORE_RESTART);
         host.actionResult = Result.FAILURE;
