@@ -229,14 +229,8 @@ final class OperationChecker {
             // After a forced recovery, Docker evicts the old managers from Raft, and normally promotes them again by
             // itself.
             case LEAVE -> !docker.stuckOutsideRaft && now - docker.evictedAt < MANAGER_RETURN_TIME;
-            // Unless the daemon needs it for another reason, a restart is pointless while its gossip port is blocked.
-            case RESTART ->
-                docker.host.has(Fault.Kind.GOSSIP_PORT_BLOCKED)
-                        && docker.forced == SimulatedDocker.Forced.NO
-                        && !docker.selfDropped
-                        && simulation.scenario.faults().stream()
-                                .filter(fault -> fault.kind() == Fault.Kind.GOSSIP_PORT_BLOCKED)
-                                .allMatch(fault -> now - fault.startSecond() * 1000L > ForceChecker.DETECTION_MILLIS);
+            // A restart that interrupts the promotion leaves a Raft member that never votes.
+            case RESTART -> awaitsPromotion(docker) || isRestartPointless(docker);
             case ABORT_JOIN -> hasJustJoined(docker.host);
             case REMOVE_LINK -> {
                 long downSince = docker.staleLinks.getOrDefault(Integer.valueOf(subject), 0L);
@@ -244,6 +238,21 @@ final class OperationChecker {
             }
             default -> false;
         };
+    }
+
+    private boolean awaitsPromotion(SimulatedDocker docker) {
+        return docker.replica == null && simulation.time.now() - docker.evictedAt < MANAGER_RETURN_TIME;
+    }
+
+    /** Unless the daemon needs it for another reason, a restart is pointless while its gossip port is blocked. */
+    private boolean isRestartPointless(SimulatedDocker docker) {
+        long now = simulation.time.now();
+        return docker.host.has(Fault.Kind.GOSSIP_PORT_BLOCKED)
+                && docker.forced == SimulatedDocker.Forced.NO
+                && !docker.selfDropped
+                && simulation.scenario.faults().stream()
+                        .filter(fault -> fault.kind() == Fault.Kind.GOSSIP_PORT_BLOCKED)
+                        .allMatch(fault -> now - fault.startSecond() * 1000L > ForceChecker.DETECTION_MILLIS);
     }
 
     private boolean hasJustJoined(SimulatedHost host) {

@@ -47,6 +47,9 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     /** The maximum age of a query result in the final check: longer than a probe, shorter than an election. */
     public static final Duration FINAL_CHECK_MAX_AGE = Duration.ofSeconds(6);
 
+    /** SwarmKit makes an evicted manager join Raft again after 32 s. The rest is time for the join itself. */
+    private static final Duration RAFT_JOIN_TIME = Duration.ofMinutes(1);
+
     /** The checks that must pass before peers are asked for consent. The omitted checks cause only short delays. */
     private static final Gate BEFORE_CONSENT =
             new Gate(List.copyOf(EnumSet.complementOf(EnumSet.of(Check.FRESH, Check.TURN, Check.CONSENT))));
@@ -251,7 +254,22 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         if (disruptsElection || proposal.action().risks().contains(Action.Risk.CHANGES_MANAGERS)) {
             return Optional.of(new Plan.Refuse(Reason.NO_LEADER, proposal.explanation()));
         }
-        return Optional.empty();
+        return proposal.action() == Action.RESTART_DOCKER ? awaitRaftJoin(world) : Optional.empty();
+    }
+
+    /**
+     * Delays a restart of Docker while this manager may be joining Raft. Docker reports an evicted manager as a worker
+     * until it has joined again ({@code Node.superviseManager} in SwarmKit). A restart that interrupts the join leaves
+     * a Raft member that cannot vote, and the sole manager of a recovered Swarm then loses its quorum.
+     */
+    private static Optional<Plan> awaitRaftJoin(World world) {
+        boolean isEvicted = world.docker().is(SwarmState.WORKER)
+                && world.persistentState().nodeRoles().wasManager();
+        return world.docker()
+                .lastPoll()
+                .filter(poll -> isEvicted && !poll.wasUnchangedFor(RAFT_JOIN_TIME))
+                .map(poll ->
+                        new Plan.Wait(Reason.JOINING_RAFT, poll.unchangedSince().plus(RAFT_JOIN_TIME)));
     }
 
     /** Refuses a demotion, or an action that takes this manager offline, if the other votes are not a majority. */

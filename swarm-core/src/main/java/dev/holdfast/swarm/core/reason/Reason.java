@@ -222,6 +222,7 @@ public enum Reason implements LabeledEnum {
     DOCKER_SOCKET_RESTRICTED("a socket proxy or an authorization plugin blocks changes to the Swarm"),
     NO_LEADER("the Swarm cannot be changed while it has no leader"),
     WOULD_LOSE_QUORUM("the remaining managers would not have a quorum"),
+    JOINING_RAFT("this manager may be joining Raft again, and restarting Docker now could cost the Swarm its quorum"),
 
     // Data safety. A pin is a placement constraint that keeps a service on the node with its data.
 

@@ -530,6 +530,19 @@ class NodeReturnTest {
         assertThat(host.runSeconds(70).actionLog()).isEqualTo(actions);
     }
 
+    /** Docker reports an evicted manager as a worker, and makes it join Raft again about 32 s later. */
+    @Test
+    void doesNotRestartAnEvictedManagerWhileItMayBeJoiningRaft() {
+        host.gossipPeers = Set.of("10.0.0.1");
+        host.builder.withDocker(SwarmState.WORKER);
+        host.builder.receiveReports(
+                new ManagerReportBuilder(2).leader("m2").clearsForRestart("m1").build());
+
+        assertThat(host.runSeconds(55).actionLog()).isEmpty();
+        assertThat(host.plan(Rules.REJOIN_GOSSIP)).isEqualTo("wait joining-raft");
+        assertThat(host.runSeconds(15).actionLog()).isEqualTo("restart-docker");
+    }
+
     @ParameterizedTest
     @CsvSource({"10.0.0.4, restart-docker", "192.0.2.2, restart-docker", "192.0.2.1, ''"})
     void restartsManagerThatHasDroppedItselfUnlessItGossipsFromASecondAddress(String thirdPeer, String actions) {
