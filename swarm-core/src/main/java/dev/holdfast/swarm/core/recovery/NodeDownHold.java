@@ -63,7 +63,7 @@ final class NodeDownHold {
                 .isPresent();
         boolean isUnreachable = findLastReportOfSilentAgent(node, KnownPeers.PRESENCE_TIMEOUT, world)
                         .isPresent()
-                && NodeFacts.dockerFailsToRespond(node, world);
+                && NodeFacts.dockerUnresponsiveSince(node, world).isPresent();
         return (isOverdue || isUnreachable) && hasPinnedWriter(node, world);
     }
 
@@ -121,12 +121,15 @@ final class NodeDownHold {
 
     /**
      * Returns when the node's heartbeats will have timed out, if its host has just fallen silent. A silent agent alone
-     * is not enough, because Docker keeps sending heartbeats while only the agent has stalled or crashed.
+     * is not enough, because Docker keeps sending heartbeats while only the agent has stalled or crashed. The
+     * timeout therefore counts from when Docker stopped responding, which may be long after the agent's last report.
      */
     private static Optional<Timestamp> findSilence(SwarmNode node, World world) {
         return findLastReportOfSilentAgent(node, KnownPeers.PRESENCE_TIMEOUT, world)
                 .filter(_ -> !NodeFacts.dockerResponds(node, world))
-                .map(reportedAt -> reportedAt.plus(Timing.HEARTBEAT_TIMEOUT));
+                .map(reportedAt ->
+                        NodeFacts.dockerUnresponsiveSince(node, world).orElse(reportedAt))
+                .map(since -> since.plus(Timing.HEARTBEAT_TIMEOUT));
     }
 
     /**
@@ -140,16 +143,12 @@ final class NodeDownHold {
                 && Writers.of(world).existOn(node);
     }
 
-    /**
-     * Returns when the node's agent last reported, if that was at least {@code minAge} ago. If the node is still ready
-     * after Swarm's heartbeat timeout, its Docker daemon evidently works, so the agent's silence is then ignored.
-     */
+    /** Returns when the node's agent last reported, if that was at least {@code minAge} ago. */
     private static Optional<Timestamp> findLastReportOfSilentAgent(SwarmNode node, Duration minAge, World world) {
         return NodeFacts.agent(node, world)
                 .filter(agent -> agent.shutDownAt().isEmpty())
                 .map(KnownPeers.Peer::reportedAt)
-                .filter(at -> at.hasReachedAge(minAge, world.now()))
-                .filter(at -> !node.isReady() || at.isYoungerThan(Timing.HEARTBEAT_TIMEOUT, world.now()));
+                .filter(at -> at.hasReachedAge(minAge, world.now()));
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Query;
@@ -57,19 +58,18 @@ final class NodeFacts {
 
     /** Returns whether the node's Docker has just responded on its gossip port. */
     static boolean dockerResponds(SwarmNode node, World world) {
-        return findRecentProbeResult(node, world).orElse(false);
+        return findRecentProbe(node, world).map(Timed::value).orElse(false);
     }
 
-    /** Returns whether a probe of the node's gossip port has just failed, as opposed to not having finished yet. */
-    static boolean dockerFailsToRespond(SwarmNode node, World world) {
-        return !findRecentProbeResult(node, world).orElse(true);
+    /** Returns since when the probes of the node's gossip port have been failing, or empty if none has just failed. */
+    static Optional<Timestamp> dockerUnresponsiveSince(SwarmNode node, World world) {
+        return findRecentProbe(node, world).filter(probe -> !probe.value()).map(Timed::unchangedSince);
     }
 
-    private static Optional<Boolean> findRecentProbeResult(SwarmNode node, World world) {
+    private static Optional<Timed<Boolean>> findRecentProbe(SwarmNode node, World world) {
         return gossipProbe(node, world)
                 .flatMap(world.queryResults()::get)
-                .filter(result -> result.receivedAt().isYoungerThan(PROBE_MAX_AGE, world.now()))
-                .map(result -> result.value());
+                .filter(result -> result.receivedAt().isYoungerThan(PROBE_MAX_AGE, world.now()));
     }
 
     /** Returns whether another host is the leader, and this host is receiving reports from that host's agent. */

@@ -232,11 +232,13 @@ class NodeReturnTest {
         assertThat(host.runSeconds(60).actionLog()).isEmpty();
     }
 
-    @Test
-    void pausesNodeWithSilentAgentOnceItsDockerStopsResponding() {
+    /** An agent can be silent for a long time, for example if its host fails again before it has finished booting. */
+    @ParameterizedTest
+    @ValueSource(ints = {10, 120})
+    void pausesNodeWithSilentAgentOnceItsDockerStopsResponding(int silentSeconds) {
         host.reachableNodes = Set.of("m2", "m3", "m4");
         agentReports("db").runSeconds(2).builder.stopReports("a4");
-        assertThat(host.runSeconds(10).actionLog()).isEmpty();
+        assertThat(host.runSeconds(silentSeconds).actionLog()).isEmpty();
 
         host.reachableNodes = Set.of("m2", "m3");
         assertThat(host.runSeconds(2).actionLog()).isEqualTo("pause host4");
