@@ -93,11 +93,17 @@ final class PeerStatusRows {
                 connected ? Optional.empty() : Optional.of(failure));
     }
 
-    private static String describeFailure(PeerState state) {
+    /** Only rejections get their label, because the text usually follows the words "is unreachable". */
+    static String describeFailure(PeerState state) {
         if (state.refusal().isEmpty()) {
             return "not connected yet";
         }
         PeerRefusal refusal = state.refusal().get();
-        return refusal.label() + ": " + state.detail().orElse(refusal.text());
+        String detail = state.detail().orElse(refusal.text());
+        return switch (refusal) {
+            case UNREACHABLE -> detail;
+            case CONNECTION_CLOSED -> refusal.text();
+            default -> refusal.label() + ": " + detail;
+        };
     }
 }
