@@ -42,7 +42,7 @@ public record PolicyChoice(HealMode policy) {
             return "Policy: guarded (recovers a lost Swarm quorum automatically)\n" + witness;
         }
         String effect = policy.repairsAutomatically()
-                ? "protects your data, but on quorum loss sends a critical alert and waits for you"
+                ? "makes the same repairs as guarded, but on quorum loss sends a critical alert and waits for you"
                 : "only reports problems, and neither recovers the Swarm nor protects your data";
         return """
                 Policy: %s (%s)

@@ -42,7 +42,7 @@ class PolicyChoiceTest {
 
         assertThat(new PolicyChoice(HealMode.MANUAL).describe(GATEWAY))
                 .isEqualTo(
-                        "Policy: manual (protects your data, but on quorum loss sends a critical alert and waits for you)\n"
+                        "Policy: manual (makes the same repairs as guarded, but on quorum loss sends a critical alert and waits for you)\n"
                                 + rest);
         assertThat(new PolicyChoice(HealMode.OBSERVE).describe(GATEWAY))
                 .isEqualTo(
