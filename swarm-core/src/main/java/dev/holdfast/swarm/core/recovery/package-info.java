@@ -25,7 +25,8 @@
  * <p>A single mechanism pauses, drains and activates nodes, both during a recovery and at any other time.
  * {@code NodeHolds} computes the holds that each node should be under, and {@code HoldRule} applies the difference.
  * The only exception is the data watchdog, a separate process that pauses absent nodes if the agent dies while it
- * forces a new cluster. After a node has returned, {@code RequeueTasksRule} makes Swarm schedule the tasks that it has left pending.
+ * forces a new cluster. After a node has returned, {@code RequeueTasksRule} makes Swarm schedule the tasks that it has
+ * left pending.
  */
 @NullMarked
 package dev.holdfast.swarm.core.recovery;
