@@ -6,6 +6,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.DockerReplies.SwarmInfo;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -188,6 +189,20 @@ class SwarmClassifierTest {
         assertThat(snapshot.selfIsLeader()).isFalse();
         assertThat(SwarmClassifier.classify(SwarmFixtures.soleManager(), 0).selfIsLeader())
                 .isTrue();
+    }
+
+    /** The message was recorded from Docker 29.7.2. */
+    @Test
+    void recognizesManagerThatIsStopping() {
+        String message =
+                "rpc error: code = Unavailable desc = connection error: desc = \"transport: Error while dialing:"
+                        + " dial unix /var/run/docker/swarm/control.sock: connect: no such file or directory\"";
+
+        SwarmSnapshot snapshot =
+                SwarmClassifier.classify(new DockerReplies(managerInfo("pending"), refused(503, message)), 0);
+
+        assertThat(snapshot.state()).isEqualTo(SwarmState.ELECTING);
+        assertThat(snapshot.dockerFault()).contains(DockerFault.MANAGER_STOPPING);
     }
 
     private static ApiReply<SwarmInfo> managerInfo(String state) {

@@ -5,7 +5,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A known reason why the Docker daemon or its Swarm node does not start. Most are recognized by Docker's error message.
+ * A known reason why the Docker daemon or its Swarm node does not run. Most are recognized by Docker's error message.
  * Self-healing uses the fault to choose a repair or to advise the operator.
  */
 public enum DockerFault {
@@ -29,6 +29,11 @@ public enum DockerFault {
      * not match, because it shows that the other host is back, in which case the fault clears on its own.
      */
     JOIN_ADDRESS_DEAD("can't initialize raft node.*error while dialing(?!.*refused)"),
+    /**
+     * The manager has closed its control socket, but has not finished stopping. This normally lasts for a few seconds.
+     * If {@code Manager.Stop} in SwarmKit deadlocks, it lasts until Docker is restarted.
+     */
+    MANAGER_STOPPING("dial unix \\S*control\\.sock"),
     /**
      * Docker reports the state {@code active} but no node ID. This fault has no error message, so its pattern never
      * matches.

@@ -167,7 +167,7 @@ public final class SwarmClassifier {
                 nodes,
                 info.cluster(),
                 observedNanos,
-                state == SwarmState.BROKEN ? findFault(detail) : Optional.empty(),
+                findFault(state, detail),
                 localState());
     }
 
@@ -179,7 +179,15 @@ public final class SwarmClassifier {
         };
     }
 
-    private Optional<DockerFault> findFault(String message) {
+    private Optional<DockerFault> findFault(SwarmState state, String message) {
+        return switch (state) {
+            case BROKEN -> findFaultOfBrokenNode(message);
+            case ELECTING -> DockerFault.fromMessage(message).filter(DockerFault.MANAGER_STOPPING::equals);
+            default -> Optional.empty();
+        };
+    }
+
+    private Optional<DockerFault> findFaultOfBrokenNode(String message) {
         Optional<DockerFault> namedFault = DockerFault.fromMessage(message);
         if (namedFault.isPresent()) {
             return namedFault;

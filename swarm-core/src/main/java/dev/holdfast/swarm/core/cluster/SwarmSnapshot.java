@@ -19,7 +19,8 @@ import java.util.stream.Collectors;
  * @param cluster the Swarm's settings; empty without a leader
  * @param observedNanos the time of the poll on the monotonic clock. The {@code track.swarm} tracker uses it to tell a
  *     new poll from one that it has already counted
- * @param dockerFault the cause, if it is recognized, of a Docker daemon that is down or a node that is broken
+ * @param dockerFault the cause, if it is recognized, of a Docker daemon that is down, a node that is broken or a
+ *     manager that does not respond
  */
 public record SwarmSnapshot(
         SwarmState state,

@@ -41,7 +41,10 @@ public enum Action implements LabeledEnum {
      * leader election after Docker restarts.
      */
     SNAPSHOT(Operation.Snapshot.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
-    /** Restarts Docker on the host that forced a new cluster, or on a node that has lost its overlay networks. */
+    /**
+     * Restarts Docker on the host that forced a new cluster, on a node that has lost its overlay networks, or on a
+     * manager that hangs while it stops.
+     */
     RESTART_DOCKER(
             Operation.RestartDocker.class,
             Scope.CLUSTER,

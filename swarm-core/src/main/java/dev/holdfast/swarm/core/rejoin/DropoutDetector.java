@@ -68,7 +68,8 @@ record DropoutDetector(
         NodeRoles roles = world.persistentState().nodeRoles();
         boolean mayHaveDroppedOut = switch (snapshot.state()) {
             case WORKER, BROKEN -> roles.wasManager();
-            case HAS_LEADER, NO_LEADER, ELECTING -> true;
+            // Docker cannot leave the Swarm until its manager has stopped.
+            case HAS_LEADER, NO_LEADER, ELECTING -> !world.docker().isManagerStopping();
             case DOCKER_DOWN, STARTING, LOCKED, INACTIVE -> false;
         };
         LeaderReports leaderReports = roles.ownNode()

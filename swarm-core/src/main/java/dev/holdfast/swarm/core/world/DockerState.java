@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
+import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -53,6 +54,11 @@ public record DockerState(Optional<Timed<PollResult>> lastPoll, Timestamp leader
     /** Returns whether this node is the leader and the only manager. */
     public boolean isSoleManager() {
         return snapshot().filter(SwarmSnapshot::isSoleManager).isPresent();
+    }
+
+    /** Returns whether this node's manager is shutting down, in which case it no longer votes. */
+    public boolean isManagerStopping() {
+        return is(SwarmState.ELECTING) && snapshot().orElseThrow().hasFault(DockerFault.MANAGER_STOPPING);
     }
 
     /** Returns whether the latest poll is recent. This is false before the first poll and while Docker hangs. */

@@ -15,6 +15,7 @@ import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
@@ -286,6 +287,29 @@ class RecoveryTest {
                 .dockerFault(DockerFault.NODE_LOST)
                 .build());
         assertThat(host.runSeconds(60).actionLog()).isEqualTo("restart-docker");
+    }
+
+    @Test
+    void restartsADaemonWhoseManagerNeverFinishesStopping() {
+        host.builder.withDocker(stoppingManager());
+
+        assertThat(host.runSeconds(85).actionLog()).isEmpty();
+        assertThat(host.runSeconds(15).actionLog()).isEqualTo("restart-docker");
+    }
+
+    @Test
+    void doesNotCountAnEarlierElectionTowardTheTimeThatAManagerTakesToStop() {
+        host.builder.withDocker(SwarmState.ELECTING);
+        host.runSeconds(300);
+        host.builder.withDocker(stoppingManager());
+
+        assertThat(host.runSeconds(30).actionLog()).isEmpty();
+    }
+
+    private static SwarmSnapshot stoppingManager() {
+        return new SnapshotBuilder(SwarmState.ELECTING)
+                .dockerFault(DockerFault.MANAGER_STOPPING)
+                .build();
     }
 
     @Test
