@@ -93,7 +93,7 @@ final class PeerStatusRows {
                 connected ? Optional.empty() : Optional.of(failure));
     }
 
-    /** Only rejections get their label, because the text usually follows the words "is unreachable". */
+    /** Only rejections are prefixed with a label, because the text usually follows the words "is unreachable". */
     static String describeFailure(PeerState state) {
         if (state.refusal().isEmpty()) {
             return "not connected yet";

@@ -5,8 +5,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A known reason why the Docker daemon or its Swarm node does not run. Most are recognized by Docker's error message.
- * Self-healing uses the fault to choose a repair or to advise the operator.
+ * A known reason why the Docker daemon or its Swarm node is not running. Most are recognized by Docker's error
+ * message. Self-healing uses the fault to choose a repair or to advise the operator.
  */
 public enum DockerFault {
     /** The node's TLS certificate has expired. */
@@ -30,8 +30,8 @@ public enum DockerFault {
      */
     JOIN_ADDRESS_DEAD("can't initialize raft node.*error while dialing(?!.*refused)"),
     /**
-     * The manager has closed its control socket, but has not finished stopping. This normally lasts for a few seconds.
-     * If {@code Manager.Stop} in SwarmKit deadlocks, it lasts until Docker is restarted.
+     * The manager has closed its control socket, but has not finished stopping. This normally passes within seconds,
+     * but if {@code Manager.Stop} in SwarmKit deadlocks, it lasts until Docker is restarted.
      */
     MANAGER_STOPPING("dial unix \\S*control\\.sock"),
     /**

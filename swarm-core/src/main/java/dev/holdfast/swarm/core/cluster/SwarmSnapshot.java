@@ -61,6 +61,11 @@ public record SwarmSnapshot(
                 && (hasFault(DockerFault.NODE_LOST) || hasFault(DockerFault.ADDRESS_NOT_LOCAL));
     }
 
+    /** Returns whether this node's manager has begun to shut down, but Docker still sends requests to it. */
+    public boolean isManagerStopping() {
+        return state == SwarmState.ELECTING && hasFault(DockerFault.MANAGER_STOPPING);
+    }
+
     public boolean hasFault(DockerFault fault) {
         return dockerFault.equals(Optional.of(fault));
     }

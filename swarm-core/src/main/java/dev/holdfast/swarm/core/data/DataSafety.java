@@ -63,8 +63,8 @@ public final class DataSafety {
         }
 
         // Pins cannot be added without a leader. The actions that run without one are safe for other reasons: a forced
-        // recovery is covered by checkForce, a daemon whose Swarm node has stopped runs no tasks, and a worker restarts
-        // Docker only after a manager has stopped its tasks.
+        // recovery is covered by checkForce, a daemon whose Swarm node has stopped runs no tasks, a node whose manager
+        // is stuck has long been marked Down, and a worker restarts Docker only after a manager has stopped its tasks.
         if (!world.hasLeader()) {
             return Optional.empty();
         }

@@ -250,7 +250,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     private static Optional<Plan> checkQuorumWithoutLeader(Plan.Act proposal, World world) {
         boolean mayVote =
                 (world.docker().is(SwarmState.ELECTING) || world.docker().is(SwarmState.NO_LEADER))
-                        && !world.docker().isManagerStopping();
+                        && !world.docker().isManagerStuck();
         boolean disruptsElection = mayVote && proposal.action() == Action.RESTART_DOCKER;
         if (disruptsElection || proposal.action().risks().contains(Action.Risk.CHANGES_MANAGERS)) {
             return Optional.of(new Plan.Refuse(Reason.NO_LEADER, proposal.explanation()));

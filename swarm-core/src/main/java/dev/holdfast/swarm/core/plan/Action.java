@@ -43,7 +43,7 @@ public enum Action implements LabeledEnum {
     SNAPSHOT(Operation.Snapshot.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
     /**
      * Restarts Docker on the host that forced a new cluster, on a node that has lost its overlay networks, or on a
-     * manager that hangs while it stops.
+     * manager that hangs during shutdown.
      */
     RESTART_DOCKER(
             Operation.RestartDocker.class,

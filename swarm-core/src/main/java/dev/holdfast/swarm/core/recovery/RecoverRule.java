@@ -24,14 +24,14 @@ import java.util.List;
  * <p>The later steps have their own rules ({@link HoldRule}, {@link StartServiceRule}, {@link UnpinRule}), because
  * other hosts need them too.
  *
- * <p>This rule also restarts Docker if its manager never finishes stopping, which can happen on any manager that a
- * forced recovery stops or removes from Raft. Such a node can neither run new tasks nor leave the Swarm.
+ * <p>This rule also restarts Docker if the local Swarm manager hangs during shutdown, which can happen to any manager
+ * that a forced recovery stops or removes from Raft. Such a node can neither run new tasks nor leave the Swarm.
  */
 public final class RecoverRule implements Rule {
 
     @Override
     public Plan decide(World world) {
-        if (mayRestartStoppingManager(world)) {
+        if (mayRestartStuckManager(world)) {
             return restartDocker(world, Reason.DOCKER_STUCK, RequiredPolicy.AT_LEAST_MANUAL);
         }
         Recovery recovery = Recovery.of(world).orElse(null);
@@ -85,19 +85,13 @@ public final class RecoverRule implements Rule {
                         .anyMatch(task -> task.isWanted() && !task.onOverlay()));
     }
 
-    private static boolean mayRestartStoppingManager(World world) {
-        return world.docker().isManagerStopping() && Recovery.mayRestart(Timing.AFTERMATH, world);
-    }
-
-    /** A manager that stops normally takes up to about 20 s, so only a much longer time shows that it is stuck. */
-    @Override
-    public Duration gracePeriod(Plan.Act action, World world) {
-        return action.reason() == Reason.DOCKER_STUCK ? Timing.STEP : Duration.ZERO;
+    private static boolean mayRestartStuckManager(World world) {
+        return world.docker().isManagerStuck() && Recovery.mayRestart(Timing.STEP, world);
     }
 
     @Override
     public List<PollRequest> pollRequests(World world) {
-        if (mayRestartStoppingManager(world)) {
+        if (mayRestartStuckManager(world)) {
             return restartPollRequests(Timing.POLL_NORMAL);
         }
         Recovery recovery = Recovery.of(world).orElse(null);

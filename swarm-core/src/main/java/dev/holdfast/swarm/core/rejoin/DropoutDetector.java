@@ -69,7 +69,7 @@ record DropoutDetector(
         boolean mayHaveDroppedOut = switch (snapshot.state()) {
             case WORKER, BROKEN -> roles.wasManager();
             // Docker cannot leave the Swarm until its manager has stopped.
-            case HAS_LEADER, NO_LEADER, ELECTING -> !world.docker().isManagerStopping();
+            case HAS_LEADER, NO_LEADER, ELECTING -> !snapshot.isManagerStopping();
             case DOCKER_DOWN, STARTING, LOCKED, INACTIVE -> false;
         };
         LeaderReports leaderReports = roles.ownNode()

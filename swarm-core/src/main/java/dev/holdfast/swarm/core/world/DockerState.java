@@ -1,22 +1,25 @@
 package dev.holdfast.swarm.core.world;
 
-import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
  * The Swarm state of the local Docker daemon, as the regular polls have found it. Part of the {@link World}.
  *
  * @param lastPoll the latest poll. It counts as unchanged for as long as consecutive polls, without a long gap, show
- *     the same {@link SwarmState} and node id
+ *     the same {@link SwarmState} and node id, and agree on whether the manager is shutting down
  * @param leaderSeenAt when a poll last showed a leader, or when this agent started if none has
  * @param lastLeaderId the node id of the last leader that this agent observed
  */
 public record DockerState(Optional<Timed<PollResult>> lastPoll, Timestamp leaderSeenAt, Optional<String> lastLeaderId) {
+
+    /** A normal shutdown takes up to about 20 s, so wait much longer before treating a manager as stuck. */
+    private static final Duration MANAGER_STOP_TIMEOUT = Duration.ofSeconds(90);
 
     /**
      * The result of one poll.
@@ -56,9 +59,11 @@ public record DockerState(Optional<Timed<PollResult>> lastPoll, Timestamp leader
         return snapshot().filter(SwarmSnapshot::isSoleManager).isPresent();
     }
 
-    /** Returns whether this node's manager is shutting down, in which case it no longer votes. */
-    public boolean isManagerStopping() {
-        return is(SwarmState.ELECTING) && snapshot().orElseThrow().hasFault(DockerFault.MANAGER_STOPPING);
+    /** Returns whether this node's manager has hung during shutdown. Such a manager no longer votes. */
+    public boolean isManagerStuck() {
+        return lastPoll.filter(poll -> poll.value().snapshot().isManagerStopping())
+                .filter(poll -> poll.wasUnchangedFor(MANAGER_STOP_TIMEOUT))
+                .isPresent();
     }
 
     /** Returns whether the latest poll is recent. This is false before the first poll and while Docker hangs. */
@@ -105,6 +110,7 @@ public record DockerState(Optional<Timed<PollResult>> lastPoll, Timestamp leader
         boolean uninterrupted = isFresh(now) || is(SwarmState.DOCKER_DOWN);
         return uninterrupted
                 && is(latest.state())
-                && lastPoll.get().value().snapshot().nodeId().equals(latest.nodeId());
+                && lastPoll.get().value().snapshot().nodeId().equals(latest.nodeId())
+                && lastPoll.get().value().snapshot().isManagerStopping() == latest.isManagerStopping();
     }
 }

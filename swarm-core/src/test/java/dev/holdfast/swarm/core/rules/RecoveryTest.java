@@ -304,6 +304,7 @@ class RecoveryTest {
         host.builder.withDocker(stoppingManager());
 
         assertThat(host.runSeconds(30).actionLog()).isEmpty();
+        assertThat(host.plan(Rules.RECOVER)).startsWith("nothing");
     }
 
     private static SwarmSnapshot stoppingManager() {
