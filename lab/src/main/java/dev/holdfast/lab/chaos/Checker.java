@@ -291,7 +291,7 @@ final class Checker {
                     .filter(task -> task.path("DesiredState").asText().equals("running"))
                     .filter(task -> task.at("/Status/State").asText().equals("running"))
                     .count();
-            if (running != ChaosCluster.TASKS.getOrDefault(name, 0) && !name.equals(Leftovers.JOB)) {
+            if (running != ChaosCluster.TASKS.getOrDefault(name, 0) && Leftovers.hasFixedTaskCount(name)) {
                 faults.add(name + " runs " + running + " tasks");
             }
             String marks = service.at("/Spec/Labels") + " " + service.at("/Spec/TaskTemplate/Placement");

@@ -105,6 +105,15 @@ final class Leftovers {
         return hasRetiredNode ? 1 : 0;
     }
 
+    /**
+     * Returns whether Docker always lists the same number of running tasks for the service in a healthy cluster. The
+     * cron job comes and goes. After an election, Docker may list the unhealthy service's task as running, so only
+     * Holdfast's {@linkplain #permanentAlerts alert} about that service is checked.
+     */
+    static boolean hasFixedTaskCount(String service) {
+        return !service.equals(JOB) && !service.equals(UNHEALTHY);
+    }
+
     /** Returns the keys of the only critical alerts that may stay open. They must never be resolved. */
     Set<String> permanentAlerts() {
         return BROKEN_SERVICES.stream()
