@@ -220,6 +220,17 @@ class RejoinRuleTest {
 
     // Whether the node has dropped out.
 
+    @Test
+    void doesNotConsiderLeavingWhileItsManagerIsStopping() {
+        givenNode(SwarmState.ELECTING, Kind.MANAGER_NOT_IN_RAFT, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
+        assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.REFUSE_OBJECTS_UNKNOWN);
+
+        builder.withDocker(new SnapshotBuilder(SwarmState.ELECTING)
+                .dockerFault(DockerFault.MANAGER_STOPPING)
+                .build());
+        assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.STAY_DOCKER_NOT_READY);
+    }
+
     @ParameterizedTest
     @CsvSource(textBlock = """
             # state of m1, status according to a2 (empty = no reply), epoch of m1, epoch of a2, decision
