@@ -180,6 +180,8 @@ public final class RootCauses {
                     REPAIR_BLOCKED),
             new Link(Set.of(DOCKER_RULES_MISSING), Match.SAME_SUBJECT, SERVICE_DEGRADED, JOB_FAILED),
             new Link(Set.of(SERVICE_DEGRADED), Match.SAME_SUBJECT, SERVICE_UNREACHABLE),
+            // One manager may still be waiting for a service to start when another already reports it as failed.
+            new Link(Set.of(SERVICE_DEGRADED, JOB_FAILED, DATA_HOST_UNAVAILABLE), Match.SAME_SUBJECT, SERVICE_STARTING),
             // VIPs.
             new Link(Set.of(SERVICE_DEGRADED, SERVICE_UNREACHABLE), Match.SAME_SUBJECT, PORTS_UNREACHABLE),
             new Link(Set.of(VIP_NOT_SERVED), Match.SAME_SUBJECT, VIP_LABEL_MISPLACED),

@@ -62,6 +62,16 @@ class RootCausesTest {
                 .allMatch(finding -> finding.remedy().size() == expectedRemedies);
     }
 
+    @ParameterizedTest
+    @CsvSource({"SERVICE_DEGRADED", "JOB_FAILED", "DATA_HOST_UNAVAILABLE"})
+    void doesNotCallAServiceStartingThatAnotherManagerReportsAsFailed(FindingCode failure) {
+        List<Finding> grouped = RootCauses.group(List.of(
+                reportedBy("a", FindingCode.SERVICE_STARTING, "web"),
+                reportedBy("a", FindingCode.SERVICE_STARTING, "db"),
+                reportedBy("b", failure, "web")));
+        assertThat(grouped).extracting(Finding::key).containsExactly(failure.label() + "/web", "service-starting/db");
+    }
+
     @Test
     void listsServicesUnderTheNodeThatTheyDependOn() {
         List<Finding> grouped = RootCauses.group(List.of(
