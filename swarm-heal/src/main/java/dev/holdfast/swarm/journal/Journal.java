@@ -4,7 +4,6 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.rules.PlanLog;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Outcomes;
@@ -153,17 +152,10 @@ public final class Journal {
         return publish(amended);
     }
 
-    /** Records and logs the result of an operation. */
+    /** Records the result of an operation. */
     public synchronized ActionHistory.Entry end(ActionHistory.Entry entry, Result result, String message) {
         ActionHistory.Entry ended = entry.end(result, message, clock.timestamp());
-        String activity = PlanLog.describeActivity(ended.operation());
         count(ended);
-        switch (result) {
-            case SUCCESS -> LOG.warn("Swarm: Holdfast has finished {}. Result: {}", activity, message);
-            case FAILURE -> LOG.error("Swarm: An error occurred while Holdfast was {}: {}", activity, message);
-            default ->
-                LOG.info("Swarm: Holdfast has not finished {}. Result: {} ({})", activity, result.label(), message);
-        }
         // The interrupt flag is cleared for the write, because file channels fail on an interrupted thread.
         boolean interrupted = Thread.interrupted();
         try {
@@ -181,8 +173,10 @@ public final class Journal {
     /**
      * Records the results that {@link Outcomes} has determined afterward from Docker's state, because that evidence may
      * be gone by the agent's next start. Returns whether all of them are on disk.
+     *
+     * @param onRecorded receives each entry whose result this call has recorded
      */
-    public synchronized boolean recordSettled(ActionHistory settled) {
+    public synchronized boolean recordSettled(ActionHistory settled, Consumer<ActionHistory.Entry> onRecorded) {
         for (ActionHistory.Entry entry : settled.entries()) {
             if (history != null && history.entries().stream().anyMatch(recorded -> corrects(entry, recorded))) {
                 try {
@@ -192,11 +186,7 @@ public final class Journal {
                 }
                 history = history.with(entry);
                 count(entry);
-                LOG.warn(
-                        "Swarm: Holdfast has determined the result of {}: {} ({})",
-                        PlanLog.describeActivity(entry.operation()),
-                        entry.result().label(),
-                        entry.message());
+                onRecorded.accept(entry);
             }
         }
         return true;

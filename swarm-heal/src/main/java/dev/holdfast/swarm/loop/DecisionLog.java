@@ -3,7 +3,9 @@ package dev.holdfast.swarm.loop;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.ForeignForce;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.PlanLog;
 import dev.holdfast.swarm.core.rules.Rules;
@@ -103,9 +105,19 @@ final class DecisionLog {
         // Docker and Swarm are optional, so their absence is normal on a host that was never in a Swarm. Without
         // access to Docker's socket, however, the agent cannot know whether there is a Swarm.
         boolean swarmUnused = !world.persistentState().everInSwarm() && plan.reason() != Reason.SOCKET_NOT_PERMITTED;
-        PlanLog.lineFor(rule, plan)
+        PlanLog.lineFor(rule, plan, world)
                 .ifPresent(line ->
                         LOG.atLevel(swarmUnused ? Level.INFO : Level.WARN).log("{}", line));
+    }
+
+    /** Logs the result of an operation. May be called from any thread. */
+    static void logResult(Operation operation, Result result, String message, World world) {
+        Level level = switch (result) {
+            case SUCCESS -> Level.WARN;
+            case FAILURE -> Level.ERROR;
+            default -> Level.INFO;
+        };
+        LOG.atLevel(level).log("{}", PlanLog.lineFor(operation, result, message, world));
     }
 
     Map<Reason, Long> refusalCounts() {

@@ -82,7 +82,7 @@ final class Executor {
             watchdog = startWatchdogIfNeeded(admitted);
         } catch (IOException | RuntimeException e) {
             ActionHistory.Entry entry = newEntry(environment.random().nextLong(), admitted);
-            return journal.end(entry, Result.CANCELLED, watchdogUnavailable(e).labeledExplanation());
+            return end(entry, Result.CANCELLED, watchdogUnavailable(e).labeledExplanation());
         }
         try (watchdog) {
             long id = environment.random().nextLong();
@@ -90,13 +90,18 @@ final class Executor {
             // There is no running entry if the journal could not be written.
             ActionHistory.Entry entry = world.get().history().running().orElseGet(() -> newEntry(id, admitted));
             if (!(plan instanceof Plan.Act confirmed)) {
-                return journal.end(entry, Result.CANCELLED, plan.labeledExplanation());
+                return end(entry, Result.CANCELLED, plan.labeledExplanation());
             }
             if (isAgentStopping()) {
-                return journal.end(entry, Result.CANCELLED, "the agent is stopping");
+                return end(entry, Result.CANCELLED, "the agent is stopping");
             }
             return executeAndJournal(confirmed, entry);
         }
+    }
+
+    private ActionHistory.Entry end(ActionHistory.Entry entry, Result result, String message) {
+        DecisionLog.logResult(entry.operation(), result, message, world.get());
+        return journal.end(entry, result, message);
     }
 
     private ActionHistory.Entry newEntry(long id, Plan.Act act) {
@@ -133,7 +138,7 @@ final class Executor {
     }
 
     private ActionHistory.Entry executeAndJournal(Plan.Act act, ActionHistory.Entry entry) {
-        LOG.warn("{}", PlanLog.lineFor(act));
+        LOG.warn("{}", PlanLog.lineFor(act, world.get()));
         List<Manager> managersBefore = world.get().managers();
         ApiReply<String> reply = tryExecute(act.operation());
         Outcome outcome = Outcome.of(reply);
@@ -146,7 +151,7 @@ final class Executor {
         }
         // Docker continues a request even after the agent stops waiting for it, so an interrupt is not a failure.
         Result failureResult = isAgentStopping() ? Result.UNKNOWN : Result.FAILURE;
-        return journal.end(entry, outcome.succeeded() ? Result.SUCCESS : failureResult, outcome.message());
+        return end(entry, outcome.succeeded() ? Result.SUCCESS : failureResult, outcome.message());
     }
 
     /** Whether an operation took effect, and the message for its journal entry. */

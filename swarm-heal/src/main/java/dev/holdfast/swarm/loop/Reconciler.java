@@ -186,7 +186,7 @@ public final class Reconciler {
                 if (shouldSave) {
                     writeState(state);
                 }
-                if (historyChanged && journal.recordSettled(current.history())) {
+                if (historyChanged && recordSettled(current)) {
                     savedHistory = current.history();
                 }
                 journal.flushNotes();
@@ -202,6 +202,12 @@ public final class Reconciler {
         boolean storageHealthy = current.result(new Query.CheckStorage()).equals(Optional.of(StorageStatus.HEALTHY));
         boolean alreadyAttempted = state.equals(lastSaveAttempt);
         return !state.equals(savedState) && (storageHealthy || !alreadyAttempted);
+    }
+
+    private boolean recordSettled(World current) {
+        return journal.recordSettled(
+                current.history(),
+                entry -> DecisionLog.logResult(entry.operation(), entry.result(), entry.message(), current));
     }
 
     private void writeState(PersistentState state) {

@@ -305,7 +305,7 @@ class JournalTest {
         openJournal().begin(2, DEMOTION);
         Journal journal = openJournal();
         ActionHistory.Entry first = readEntries().getFirst();
-        journal.recordSettled(ActionHistory.EMPTY.with(first.end(Result.SUCCESS, "", first.endedAt())));
+        journal.recordSettled(ActionHistory.EMPTY.with(first.end(Result.SUCCESS, "", first.endedAt())), _ -> {});
         journal.noteDecision(
                 Rules.FORCE, new Plan.Refuse(Reason.WITNESS_UNREACHABLE, "x".repeat(ROTATION_BYTES)), Optional.empty());
         journal.flushNotes();

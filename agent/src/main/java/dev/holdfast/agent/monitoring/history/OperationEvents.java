@@ -3,7 +3,6 @@ package dev.holdfast.agent.monitoring.history;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.Excerpt;
-import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
@@ -12,7 +11,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.RecoveryOutcome;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.DisplayNames;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -21,7 +20,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Turns the repairs in the self-healing journal into history events, each only once. The journal is the persistent
@@ -192,19 +190,6 @@ final class OperationEvents {
                 .findFirst();
     }
 
-    /** Returns a container's name from the Docker restart that recorded it, or else its short ID. */
-    private static String containerName(String id, World world) {
-        Stream<StandaloneContainer> beforeRestarts = world.history().executed(Action.RESTART_DOCKER).reversed().stream()
-                .flatMap(entry -> ((Operation.RestartDocker) entry.operation()).containers().stream());
-        return Stream.concat(
-                        beforeRestarts,
-                        world.successfulResult(new Query.ListStandaloneContainers()).orElse(List.of()).stream())
-                .filter(container -> container.id().equals(id))
-                .map(StandaloneContainer::name)
-                .findFirst()
-                .orElse("%.12s".formatted(id));
-    }
-
     /** Returns the history's sentence for a journal entry, or empty if the history should not show the entry. */
     private static Optional<Description> describeEntry(String self, ActionHistory.Entry entry, World world) {
         Optional<String> description = describeOperation(entry.operation(), world);
@@ -238,29 +223,22 @@ final class OperationEvents {
 
     /** Returns a verb phrase for the operation, or empty for a minor step. */
     private static Optional<String> describeOperation(Operation operation, World world) {
-        String subject = operation.subject();
-        String node = world.persistentState().taskMap().hostOf(subject);
+        String subject = DisplayNames.ofSubject(operation, world);
         return switch (operation) {
             case Operation.Force _ -> Optional.of("forced a new cluster");
             case Operation.RestartDocker _ -> Optional.of("restarted Docker");
-            case Operation.StopContainer _ -> Optional.of("stopped the container " + containerName(subject, world));
-            case Operation.StartContainer _ -> Optional.of("started the container " + containerName(subject, world));
-            case Operation.StartService _ ->
-                Optional.of("started the service "
-                        + findService(subject, world).map(SwarmService::name).orElse(subject));
+            case Operation.StopContainer _ -> Optional.of("stopped the container " + subject);
+            case Operation.StartContainer _ -> Optional.of("started the container " + subject);
+            case Operation.StartService _ -> Optional.of("started the service " + subject);
             // A requeue adds a constraint and then removes it again. Only the first of the two operations is shown.
             case Operation.Requeue requeue ->
-                Optional.of("made Swarm reschedule "
-                                + findService(subject, world)
-                                        .map(SwarmService::name)
-                                        .orElse(subject))
-                        .filter(_ -> requeue.add());
+                Optional.of("made Swarm reschedule " + subject).filter(_ -> requeue.add());
             case Operation.RemoveLink _ -> Optional.of("removed the network interface " + subject);
             case Operation.Reconnect _ -> Optional.of("reset its connection to " + subject);
             case Operation.Leave _ -> Optional.of("left the Swarm");
             case Operation.Join _ -> Optional.of("joined the Swarm");
-            case Operation.Demote _ -> Optional.of("demoted " + node);
-            case Operation.Remove _ -> Optional.of("removed the node " + node);
+            case Operation.Demote _ -> Optional.of("demoted " + subject);
+            case Operation.Remove _ -> Optional.of("removed the node " + subject);
             case Operation.Pin pin -> Optional.of("temporarily pinned " + describePins(pin.pins(), " to "));
             case Operation.Unpin unpin -> Optional.of("unpinned " + describePins(unpin.pins(), " from "));
             case Operation.Drain _, Operation.Pause _ ->
@@ -270,7 +248,7 @@ final class OperationEvents {
                                 .map(world.persistentState().taskMap()::hostOf)
                                 .sorted()
                                 .toList()));
-            case Operation.Activate _ -> Optional.of("reactivated the node " + node);
+            case Operation.Activate _ -> Optional.of("reactivated the node " + subject);
             case Operation.Snapshot _,
                     Operation.ClearAttachment _,
                     Operation.AbortJoin _,

@@ -483,12 +483,12 @@ public final class ScriptedCluster {
             apply(round.toObservation());
             round.plans().forEach((rule, plan) -> {
                 if (!(plan instanceof Plan.Act) && previous != null && !plan.isSameDecision(previous.plan(rule))) {
-                    PlanLog.lineFor(rule, plan).ifPresent(this::log);
+                    PlanLog.lineFor(rule, plan, world).ifPresent(this::log);
                 }
             });
             for (Plan plan : round.plans().values()) {
                 if (plan instanceof Plan.Act act && world.history().running().isEmpty()) {
-                    log(PlanLog.lineFor(act));
+                    log(PlanLog.lineFor(act, world));
                     apply(new Observation.ActionRecorded(ActionHistory.Entry.begin(now.nanos(), act, now)));
                 }
             }

@@ -2,7 +2,10 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.DisplayNames;
+import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 import java.util.Set;
 
@@ -14,27 +17,39 @@ public final class PlanLog {
     private PlanLog() {}
 
     /** Returns the line for a rule's new plan, or empty if the rule is idle or in a routine wait. */
-    public static Optional<String> lineFor(Rules rule, Plan plan) {
+    public static Optional<String> lineFor(Rules rule, Plan plan, World world) {
         return switch (plan) {
             case Plan.Nothing _ -> Optional.empty();
             case Plan.Wait _ when ROUTINE_WAITS.contains(plan.reason()) -> Optional.empty();
             case Plan.Wait _ -> Optional.of(line("Holdfast is waiting to " + describeGoal(rule), plan));
             case Plan.Refuse _ -> Optional.of(line("Holdfast will not " + describeGoal(rule) + " for now", plan));
-            case Plan.Act act -> Optional.of(lineFor(act));
+            case Plan.Act act -> Optional.of(lineFor(act, world));
             case Plan.WouldAct(Plan.Act act) ->
                 Optional.of(line(
-                        "If the policy allowed it, Holdfast would now be " + describeActivity(act.operation()), plan));
+                        "If the policy allowed it, Holdfast would now be " + describeActivity(act.operation(), world),
+                        plan));
         };
     }
 
     /** Returns the line for an operation that begins. */
-    public static String lineFor(Plan.Act act) {
-        return line("Holdfast is " + describeActivity(act.operation()), act);
+    public static String lineFor(Plan.Act act, World world) {
+        return line("Holdfast is " + describeActivity(act.operation(), world), act);
+    }
+
+    /** Returns the line for an operation that has ended, or whose result has been determined afterward. */
+    public static String lineFor(Operation operation, Result result, String message, World world) {
+        String activity = describeActivity(operation, world);
+        return switch (result) {
+            case SUCCESS -> "Swarm: Holdfast has finished %s. Result: %s".formatted(activity, message);
+            case FAILURE -> "Swarm: An error occurred while Holdfast was %s: %s".formatted(activity, message);
+            default ->
+                "Swarm: Holdfast has not finished %s. Result: %s (%s)".formatted(activity, result.label(), message);
+        };
     }
 
     /** Returns a phrase that can follow "Holdfast is" or "Holdfast has finished", such as "restarting Docker". */
-    public static String describeActivity(Operation operation) {
-        String subject = operation.subject();
+    private static String describeActivity(Operation operation, World world) {
+        String subject = DisplayNames.ofSubject(operation, world);
         String nodes =
                 operation.nodeIds().size() == 1 ? "a node" : operation.nodeIds().size() + " nodes";
         return switch (operation) {
