@@ -14,6 +14,7 @@ public final class ServiceBuilder {
     public static final int JOB = -2;
 
     private final String name;
+    private String id;
     private int replicas = 1;
     private Map<String, String> labels = Map.of();
     private List<SwarmService.PublishedPort> ports = List.of();
@@ -26,6 +27,12 @@ public final class ServiceBuilder {
 
     public ServiceBuilder(String name) {
         this.name = name;
+        this.id = name;
+    }
+
+    public ServiceBuilder id(String id) {
+        this.id = id;
+        return this;
     }
 
     public ServiceBuilder replicas(int replicas) {
@@ -77,7 +84,7 @@ public final class ServiceBuilder {
     public SwarmService build() {
         long version = 1;
         return new SwarmService(
-                name,
+                id,
                 name,
                 mode(replicas),
                 labels,

@@ -174,7 +174,7 @@ public final class Journal {
      * Records the results that {@link Outcomes} has determined afterward from Docker's state, because that evidence may
      * be gone by the agent's next start. Returns whether all of them are on disk.
      *
-     * @param onRecorded receives each entry whose result this call has recorded
+     * @param onRecorded called for each entry whose corrected result was written
      */
     public synchronized boolean recordSettled(ActionHistory settled, Consumer<ActionHistory.Entry> onRecorded) {
         for (ActionHistory.Entry entry : settled.entries()) {

@@ -3,9 +3,7 @@ package dev.holdfast.swarm.loop;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.ForeignForce;
-import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.PlanLog;
 import dev.holdfast.swarm.core.rules.Rules;
@@ -108,16 +106,6 @@ final class DecisionLog {
         PlanLog.lineFor(rule, plan, world)
                 .ifPresent(line ->
                         LOG.atLevel(swarmUnused ? Level.INFO : Level.WARN).log("{}", line));
-    }
-
-    /** Logs the result of an operation. May be called from any thread. */
-    static void logResult(Operation operation, Result result, String message, World world) {
-        Level level = switch (result) {
-            case SUCCESS -> Level.WARN;
-            case FAILURE -> Level.ERROR;
-            default -> Level.INFO;
-        };
-        LOG.atLevel(level).log("{}", PlanLog.lineFor(operation, result, message, world));
     }
 
     Map<Reason, Long> refusalCounts() {

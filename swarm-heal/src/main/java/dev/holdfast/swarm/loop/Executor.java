@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Executes the operations that the rules propose and the {@link Gate}, the safety checks common to all
@@ -100,7 +101,12 @@ final class Executor {
     }
 
     private ActionHistory.Entry end(ActionHistory.Entry entry, Result result, String message) {
-        DecisionLog.logResult(entry.operation(), result, message, world.get());
+        Level level = switch (result) {
+            case SUCCESS -> Level.WARN;
+            case FAILURE -> Level.ERROR;
+            default -> Level.INFO;
+        };
+        LOG.atLevel(level).log("{}", PlanLog.lineForResult(entry.operation(), result, message, world.get()));
         return journal.end(entry, result, message);
     }
 

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.PlanLog;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.whatif.Forecaster;
@@ -27,6 +28,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The reconciliation loop of self-healing.
@@ -47,6 +50,8 @@ public final class Reconciler {
 
     /** The file in the state directory that holds the {@link PersistentState}. */
     public static final String PERSISTENT_STATE_FILE = "memory.json";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
 
     /** Rounds must also run periodically, because neither a peer's report nor its absence triggers one. */
     private static final Duration MAX_ROUND_INTERVAL = Duration.ofSeconds(2);
@@ -206,8 +211,7 @@ public final class Reconciler {
 
     private boolean recordSettled(World current) {
         return journal.recordSettled(
-                current.history(),
-                entry -> DecisionLog.logResult(entry.operation(), entry.result(), entry.message(), current));
+                current.history(), entry -> LOG.warn("{}", PlanLog.lineForLateResult(entry, current)));
     }
 
     private void writeState(PersistentState state) {

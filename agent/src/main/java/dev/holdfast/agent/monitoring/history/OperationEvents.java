@@ -12,7 +12,6 @@ import dev.holdfast.swarm.core.recovery.RecoveryOutcome;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.DisplayNames;
-import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -169,7 +168,9 @@ final class OperationEvents {
             return List.of();
         }
         return force.pins().stream()
-                .filter(pin -> findService(pin.serviceId(), world)
+                .filter(pin -> world.persistentState()
+                        .taskMap()
+                        .findServiceById(pin.serviceId())
                         .filter(SwarmService::isPinned)
                         .isPresent())
                 .filter(pin -> !wasAddedByAgent(pin, world.history().after(entry)))
@@ -181,13 +182,6 @@ final class OperationEvents {
                 .anyMatch(entry -> entry.result() != Result.FAILURE
                         && entry.operation() instanceof Operation.Pin operation
                         && operation.pins().contains(pin));
-    }
-
-    private static Optional<SwarmService> findService(String id, World world) {
-        return world.persistentState().taskMap().services().stream()
-                .map(TaskMap.Service::spec)
-                .filter(spec -> spec.id().equals(id))
-                .findFirst();
     }
 
     /** Returns the history's sentence for a journal entry, or empty if the history should not show the entry. */
@@ -244,10 +238,7 @@ final class OperationEvents {
             case Operation.Drain _, Operation.Pause _ ->
                 Optional.of((operation instanceof Operation.Drain ? "drained " : "paused ")
                         + (operation.nodeIds().size() == 1 ? "the node " : "the nodes ")
-                        + TextFormat.joinWithAnd(operation.nodeIds().stream()
-                                .map(world.persistentState().taskMap()::hostOf)
-                                .sorted()
-                                .toList()));
+                        + TextFormat.joinWithAnd(DisplayNames.ofNodes(operation, world)));
             case Operation.Activate _ -> Optional.of("reactivated the node " + subject);
             case Operation.Snapshot _,
                     Operation.ClearAttachment _,

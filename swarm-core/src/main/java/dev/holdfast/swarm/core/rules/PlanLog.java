@@ -1,15 +1,21 @@
 package dev.holdfast.swarm.core.rules;
 
+import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.DisplayNames;
 import dev.holdfast.swarm.core.world.World;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Formats the plans of the self-healing rules as log lines. Each line ends with the label of its {@link Reason}. */
+/**
+ * Formats the plans of the self-healing rules, and the results of their operations, as log lines. The line for a plan
+ * ends with the label of its {@link Reason}.
+ */
 public final class PlanLog {
 
     private static final Set<Reason> ROUTINE_WAITS = Set.of(Reason.STALE_EVIDENCE, Reason.GRACE, Reason.RECOVERING);
@@ -31,27 +37,36 @@ public final class PlanLog {
         };
     }
 
-    /** Returns the line for an operation that begins. */
+    /** Returns the line for an operation that is starting. */
     public static String lineFor(Plan.Act act, World world) {
         return line("Holdfast is " + describeActivity(act.operation(), world), act);
     }
 
-    /** Returns the line for an operation that has ended, or whose result has been determined afterward. */
-    public static String lineFor(Operation operation, Result result, String message, World world) {
+    /** Returns the line for an operation that has ended. */
+    public static String lineForResult(Operation operation, Result result, String message, World world) {
         String activity = describeActivity(operation, world);
         return switch (result) {
             case SUCCESS -> "Swarm: Holdfast has finished %s. Result: %s".formatted(activity, message);
             case FAILURE -> "Swarm: An error occurred while Holdfast was %s: %s".formatted(activity, message);
             default ->
-                "Swarm: Holdfast has not finished %s. Result: %s (%s)".formatted(activity, result.label(), message);
+                "Swarm: Holdfast did not finish %s. Result: %s (%s)".formatted(activity, result.label(), message);
         };
+    }
+
+    /** Returns the line for an earlier operation whose result has only now been determined from Docker's state. */
+    public static String lineForLateResult(ActionHistory.Entry entry, World world) {
+        return "Swarm: Holdfast has determined the result of %s: %s (%s)"
+                .formatted(
+                        describeActivity(entry.operation(), world),
+                        entry.result().label(),
+                        entry.message());
     }
 
     /** Returns a phrase that can follow "Holdfast is" or "Holdfast has finished", such as "restarting Docker". */
     private static String describeActivity(Operation operation, World world) {
         String subject = DisplayNames.ofSubject(operation, world);
-        String nodes =
-                operation.nodeIds().size() == 1 ? "a node" : operation.nodeIds().size() + " nodes";
+        List<String> hosts = DisplayNames.ofNodes(operation, world);
+        String nodes = (hosts.size() == 1 ? "node " : "nodes ") + Excerpt.join(", ", hosts);
         return switch (operation) {
             case Operation.Force _ -> "forcing a new cluster";
             case Operation.Drain _ -> "draining " + nodes;
@@ -76,8 +91,9 @@ public final class PlanLog {
                 "reconnecting container " + attach.attachment().container() + " to network "
                         + attach.attachment().network();
             case Operation.EndRejoin _ -> "recording that this node has rejoined the Swarm";
-            case Operation.Demote _ -> "demoting node " + subject;
-            case Operation.Remove _ -> "removing node " + subject;
+            // A host that has rejoined has two node entries with the same name, so only the ID identifies the old one.
+            case Operation.Demote(String id) -> "demoting node " + id;
+            case Operation.Remove(String id) -> "removing node " + id;
             case Operation.Pin _ -> "adding temporary pins";
             case Operation.Unpin _ -> "removing temporary pins";
         };

@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.plan.Operation;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Translates the IDs in an {@link Operation} into the names that an operator knows, for the log and the history. */
+/** Translates the IDs in an {@link Operation} into human-readable names, for the log and the history. */
 public final class DisplayNames {
 
     private DisplayNames() {}
@@ -21,22 +21,26 @@ public final class DisplayNames {
         return switch (operation.action()) {
             case ACTIVATE, LABEL, DEMOTE, REMOVE ->
                 world.persistentState().taskMap().hostOf(id);
-            case START_SERVICE, REQUEUE -> ofService(id, world);
+            case START_SERVICE, REQUEUE ->
+                world.persistentState()
+                        .taskMap()
+                        .findServiceById(id)
+                        .map(SwarmService::name)
+                        .orElse(id);
             case CLEAR_ATTACHMENT, START_CONTAINER, STOP_CONTAINER -> ofContainer(id, world);
             default -> id;
         };
     }
 
-    private static String ofService(String id, World world) {
-        return world.persistentState().taskMap().services().stream()
-                .map(TaskMap.Service::spec)
-                .filter(service -> service.id().equals(id))
-                .map(SwarmService::name)
-                .findFirst()
-                .orElse(id);
+    /** Returns the sorted names of the nodes that the operation drains or pauses. */
+    public static List<String> ofNodes(Operation operation, World world) {
+        return operation.nodeIds().stream()
+                .map(world.persistentState().taskMap()::hostOf)
+                .sorted()
+                .toList();
     }
 
-    /** Also searches the containers that earlier Docker restarts have recorded, and falls back to the short ID. */
+    /** Returns a container's name from the records of Docker restarts or the current list, or else its short ID. */
     private static String ofContainer(String id, World world) {
         Stream<StandaloneContainer> beforeRestarts = world.history().executed(Action.RESTART_DOCKER).reversed().stream()
                 .flatMap(entry -> ((Operation.RestartDocker) entry.operation()).containers().stream());

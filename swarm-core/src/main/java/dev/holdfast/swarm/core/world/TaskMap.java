@@ -167,6 +167,13 @@ public record TaskMap(
                 .findFirst();
     }
 
+    public Optional<SwarmService> findServiceById(String id) {
+        return services.stream()
+                .map(Service::spec)
+                .filter(spec -> spec.id().equals(id))
+                .findFirst();
+    }
+
     public DataNodes dataNodesOf(Service service) {
         return dataNodes.getOrDefault(service.spec().name(), DataNodes.EMPTY);
     }

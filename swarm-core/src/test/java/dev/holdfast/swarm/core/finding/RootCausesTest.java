@@ -64,7 +64,7 @@ class RootCausesTest {
 
     @ParameterizedTest
     @CsvSource({"SERVICE_DEGRADED", "JOB_FAILED", "DATA_HOST_UNAVAILABLE"})
-    void doesNotCallAServiceStartingThatAnotherManagerReportsAsFailed(FindingCode failure) {
+    void groupsStartingServiceUnderFailureReportedByAnotherManager(FindingCode failure) {
         List<Finding> grouped = RootCauses.group(List.of(
                 reportedBy("a", FindingCode.SERVICE_STARTING, "web"),
                 reportedBy("a", FindingCode.SERVICE_STARTING, "db"),
